@@ -75,7 +75,7 @@ export class BackgroundPoller {
     const storageVerdicts = this.#storages.takeVerdicts()
     if (storageVerdicts.length > 0) this.#responses.storageVerdicts = storageVerdicts
     // Drop responses that arrived before a long gap in polling, because they are stale.
-    const fullSnapshot = snapshot.followsUnwatchedTime ? snapshot : { ...snapshot, ...this.#responses }
+    const fullSnapshot = snapshot.followsMonitoringGap ? snapshot : { ...snapshot, ...this.#responses }
     this.discardAnswers()
 
     // Prefer the node that has just responded, because we know that it has quorum.

@@ -11,7 +11,7 @@ import { judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { judgeBoot } from '../../core/evidence/node-boot.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Task } from '../../proxmox/port.ts'
-import type { Draft } from './copy-on-write.ts'
+import type { CopyOnWriteRecord } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { FollowedBoot, WatchedNode, WatchState } from './state.ts'
@@ -46,7 +46,11 @@ export const expectBoot = ({ boot }: WatchedNode, missedAtMs: number): FollowedB
 })
 
 /** Starts, advances or ends the boot record of each node in `nodes`, and reports stalled boots. */
-export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>, collector: EventCollector): void {
+export function compareBoots(
+  snapshot: ClusterSnapshot,
+  nodes: CopyOnWriteRecord<WatchedNode>,
+  collector: EventCollector,
+): void {
   const previousPollAtMs = collector.now - Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0)
 
   for (const member of snapshot.status?.members ?? []) {
@@ -55,7 +59,7 @@ export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode
     // Expect a boot if the node went offline, including in the middle of a boot, or if nobody was watching.
     // `votedSince` is when the node rejoined the cluster.
     const hasLeft = !isUp(member) && node.wasOnline && (!node.boot || node.boot.votedSince !== undefined)
-    const wasUnwatched = snapshot.followsUnwatchedTime && snapshot.gapMs >= shortestRebootMs && !node.boot
+    const wasUnwatched = snapshot.followsMonitoringGap && snapshot.gapMs >= shortestRebootMs && !node.boot
     if (hasLeft || wasUnwatched) node.boot = expectBoot(node, previousPollAtMs)
 
     if (node.boot && isUp(member)) followBoot(member.name, node, node.boot, snapshot, collector)

@@ -2,8 +2,8 @@
  * Takes a snapshot of a Proxmox cluster for the watcher. The number of requests doesn't grow with the number of guests.
  *
  * 1. Query one node for the cluster's members and the HA status.
- * 2. Confirm bad news with a second node (a "witness"), because each node only reports its own view. If pve1 is cut off
- *    from pve2 and pve3, it reports that both are offline and that quorum is lost. A node that has quorum overrules it.
+ * 2. Confirm bad news with a second node, because each node only reports its own view. If pve1 is cut off from pve2 and
+ *    pve3, it reports that both are offline and that quorum is lost. A node that has quorum overrules it.
  * 3. Add whatever `BackgroundPoller` has fetched since the last poll, such as guests and tasks. The times of
  *    tasks are converted to the cluster's clock, if their node's clock is wrong.
  *
@@ -16,16 +16,22 @@ import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '.
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { BackgroundPoller, type PollerOptions } from './background-poller.ts'
-import { isAnswerFromNonMember, needsSecondWitness } from './freshness.ts'
+import { isAnswerFromNonMember, needsConfirmation } from './freshness.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
 type Options = PollerOptions & { proxmox: Pick<Proxmox, 'managerStatus' | 'haStatus' | 'clusterStatus'> }
 
-/** The parts of a snapshot that every poll requests. */
-const parts = ['manager', 'ha', 'status'] as const
-type Part = (typeof parts)[number]
-type PartOutcome = 'answered' | 'unparsable' | 'failed'
+/** The requests that every poll sends, named after the fields of the snapshot that hold their responses. */
+const statusRequests = ['manager', 'ha', 'status'] as const
+type StatusRequest = (typeof statusRequests)[number]
+
+interface RequestResult {
+  request: StatusRequest
+  /** The fields to add to the snapshot: the response or, if the request was rejected, the reason. */
+  fields: Pick<ClusterSnapshot, StatusRequest | 'refusal'>
+  isUnparsable: boolean
+}
 
 export class ClusterPoller {
   readonly #options: Options
@@ -42,15 +48,18 @@ export class ClusterPoller {
   async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
     const first = await this.#askNode(time, {})
     // Double-check if quorum is lost, half of the nodes went offline together, or the node isn't a cluster member.
-    const snapshot = needsSecondWitness(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
+    const snapshot = needsConfirmation(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
 
     const isCurrent = isQuorate(snapshot) && !isAnswerFromNonMember(state, snapshot)
-    if (isCurrent) return this.#correctTaskTimes(await this.#background.poll(snapshot, state))
+    if (!isCurrent) {
+      // Skip the background requests, because a node without quorum has stale lists. Also discard earlier responses,
+      // which would be stale by the time that quorum is back.
+      this.#background.discardAnswers()
+      return snapshot
+    }
 
-    // Skip the background requests, because a node without quorum has stale lists. Also discard earlier responses,
-    // which would be stale by the end of the outage.
-    this.#background.discardAnswers()
-    return snapshot
+    const fullSnapshot = await this.#background.poll(snapshot, state)
+    return this.#correctTaskTimes(fullSnapshot)
   }
 
   /**
@@ -61,48 +70,58 @@ export class ClusterPoller {
     if (!snapshot.tasks) return snapshot
 
     const offsetByNode = listClockOffsets(snapshot.ha)
-    const earlierOffsets = this.#clockOffsetByTask
-    this.#clockOffsetByTask = new Map()
-    const tasks = snapshot.tasks.map((task) => {
-      const offset = earlierOffsets.get(task.upid) ?? offsetByNode.get(task.node) ?? 0
-      this.#clockOffsetByTask.set(task.upid, offset)
-      return correctTaskTimes(task, offset)
-    })
+    const offsetByTask = new Map<string, number>()
+    const tasks = []
+    for (const task of snapshot.tasks) {
+      const offset = this.#clockOffsetByTask.get(task.upid) ?? offsetByNode.get(task.node) ?? 0
+      offsetByTask.set(task.upid, offset)
+      tasks.push(correctTaskTimes(task, offset))
+    }
+
+    // Replace the whole map, to forget the tasks that are no longer listed.
+    this.#clockOffsetByTask = offsetByTask
     return { ...snapshot, tasks }
   }
 
-  /** Requests all parts in parallel. The client picks the node, using one in `options.avoid` as a last resort. */
+  /** Sends all requests in parallel. The client picks the node, using one in `options.avoid` as a last resort. */
   async #askNode(time: PollTime, options: CallOptions): Promise<ClusterSnapshot> {
-    const snapshot: ClusterSnapshot = { ...time }
-    const outcomes = await Promise.all(parts.map((part) => this.#addPart(snapshot, part, options)))
+    const results = await Promise.all(statusRequests.map((request) => this.#trySend(request, options)))
+    const snapshot = addResults(time, results)
 
     // Retry unparsable responses once, preferably on another node. The client already fails over if a node is down.
-    const unparsable = parts.filter((_, index) => outcomes[index] === 'unparsable')
+    const unparsable = results.filter(({ isUnparsable }) => isUnparsable)
     const node = answeredBy(snapshot)
     const retryOptions = node === undefined ? options : { ...options, avoid: [node] }
-    await Promise.all(unparsable.map((part) => this.#addPart(snapshot, part, retryOptions)))
-    return snapshot
+    const retries = await Promise.all(unparsable.map(({ request }) => this.#trySend(request, retryOptions)))
+    return addResults(snapshot, retries)
   }
 
-  async #addPart(snapshot: ClusterSnapshot, part: Part, options: CallOptions): Promise<PartOutcome> {
-    const { proxmox, onError } = this.#options
-    // `routine` names a timeout: 5 s, or more on a slow cluster.
-    const callOptions: CallOptions = { wait: 'routine', ...options }
+  async #trySend(request: StatusRequest, options: CallOptions): Promise<RequestResult> {
     try {
-      if (part === 'manager') snapshot.manager = await proxmox.managerStatus(callOptions)
-      if (part === 'ha') snapshot.ha = await proxmox.haStatus(callOptions)
-      if (part === 'status') snapshot.status = await proxmox.clusterStatus(callOptions)
-      return 'answered'
+      // `routine` names a timeout: 5 s, or more on a slow cluster.
+      const fields = await this.#send(request, { wait: 'routine', ...options })
+      return { request, fields, isUnparsable: false }
     } catch (error) {
-      onError(error)
+      this.#options.onError(error)
       const refusal = findRefusal(error)
-      if (refusal) snapshot.refusal = refusal
-      return error instanceof BadReply ? 'unparsable' : 'failed'
+      return { request, fields: refusal ? { refusal } : {}, isUnparsable: error instanceof BadReply }
+    }
+  }
+
+  async #send(request: StatusRequest, options: CallOptions): Promise<Pick<ClusterSnapshot, StatusRequest>> {
+    const { proxmox } = this.#options
+    switch (request) {
+      case 'manager':
+        return { manager: await proxmox.managerStatus(options) }
+      case 'ha':
+        return { ha: await proxmox.haStatus(options) }
+      case 'status':
+        return { status: await proxmox.clusterStatus(options) }
     }
   }
 
   /**
-   * Queries a second node and returns the snapshot to trust. With two `witnesses`, a loss of quorum is reported
+   * Queries a second node and returns the snapshot to trust. With two `confirmingNodes`, a loss of quorum is reported
    * immediately. With only one, it is reported a poll later.
    */
   async #confirmWithOtherNode(
@@ -116,21 +135,24 @@ export class ClusterPoller {
     const second = await this.#askNode(time, { avoid: [firstNode] })
     const secondNode = answeredBy(second)
     const hasOtherNodeAnswered = secondNode !== undefined && secondNode !== firstNode
-    if (!hasOtherNodeAnswered) return { ...first, witnesses: [firstNode] }
+    if (!hasOtherNodeAnswered) return { ...first, confirmingNodes: [firstNode] }
 
-    const witnesses = [firstNode, secondNode]
-    // Don't list a node outside the cluster as a witness, because it can't confirm a loss of quorum.
-    switch (compareWitnesses(first, second, state)) {
+    const bothNodes = [firstNode, secondNode]
+    switch (compareSnapshotsOfTwoNodes(first, second, state)) {
+      // A node outside the cluster can't confirm a loss of quorum, so these two cases leave it out.
       case 'only-first-is-member':
-        return { ...first, witnesses: [firstNode] }
+        return { ...first, confirmingNodes: [firstNode] }
       case 'only-second-is-member':
-        return { ...second, witnesses: [secondNode] }
+        return { ...second, confirmingNodes: [secondNode] }
       case 'first-has-quorum':
-        return { ...first, witnesses }
+        return { ...first, confirmingNodes: bothNodes }
       case 'second-has-quorum':
-        return { ...second, witnesses }
-      case 'neither-has-quorum':
-        return { ...((await this.#findMajority([first, second], time)) ?? second), witnesses }
+        return { ...second, confirmingNodes: bothNodes }
+      case 'neither-has-quorum': {
+        const majority = await this.#findMajority([first, second], time)
+        const trusted = majority ?? second
+        return { ...trusted, confirmingNodes: bothNodes }
+      }
     }
   }
 
@@ -154,8 +176,19 @@ export class ClusterPoller {
   }
 }
 
+/** Returns a copy of the snapshot with the results of the requests added. */
+function addResults(snapshot: ClusterSnapshot, results: readonly RequestResult[]): ClusterSnapshot {
+  const extended = { ...snapshot }
+  for (const { fields } of results) Object.assign(extended, fields)
+  return extended
+}
+
 /** Decides which of two nodes' snapshots to trust, based on cluster membership and quorum. */
-export function compareWitnesses(first: ClusterSnapshot, second: ClusterSnapshot, state: WatchState | undefined) {
+export function compareSnapshotsOfTwoNodes(
+  first: ClusterSnapshot,
+  second: ClusterSnapshot,
+  state: WatchState | undefined,
+) {
   // Check membership first, because a node that has left the cluster is standalone and therefore counts as having
   // quorum.
   const isFirstMember = !isAnswerFromNonMember(state, first)

@@ -8,7 +8,11 @@
  * have current data. HA is run by a single manager (the master), and a local resource manager (LRM) on each node
  * carries out its decisions. When a node fails, the manager fences it (waits until it must have reset itself) and then
  * recovers its guests on other nodes. So we compare nodes before guests: the old node's state tells us whether a guest
- * on a new node was recovered or migrated.
+ * on a new node was recovered or migrated. That decision is made in services.ts, which reports `guest.recovered`, and
+ * recovery.ts reports `guest.running` once the guest has really started.
+ *
+ * Each `compare…` step reads a state, reports its events to the collector, and returns the new value of its own field.
+ * No state is modified. A step that needs an earlier step's result is given a copy of the state that includes it.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareBoots, listAwaitedBoots } from './boots.ts'
@@ -25,7 +29,8 @@ import { compareGuestFaults } from './guest-faults.ts'
 import { compareManager } from './ha-manager.ts'
 import { updateInventory } from './inventory.ts'
 import { compareLrms } from './lrms.ts'
-import { compareNodes, noteOutage, type PollFacts } from './nodes.ts'
+import { findRestarts, isCatchingUp, markIfFromGap, noteMonitoringGap, toUncertainPeriod } from './monitoring-gap.ts'
+import { applyClusterOutage, compareNodes, type PollFacts } from './nodes.ts'
 import { rememberOpenStarts } from './open-starts.ts'
 import { reportRecoveredGuests } from './recovery.ts'
 import { compareStartTimes } from './restarts.ts'
@@ -36,7 +41,6 @@ import { newState, stateVersion, type WatchState } from './state.ts'
 import { compareStorages } from './storages.ts'
 import { reportStuckServices } from './stuck.ts'
 import { compareReplication, compareTasks } from './tasks.ts'
-import { findRestarts, isCatchingUp, markIfUnwatched, noteUnwatched, toGap } from './unwatched.ts'
 import { compareVotes } from './votes.ts'
 
 /** Two clocks that differ by no more than this are treated as being in sync. */
@@ -65,105 +69,147 @@ export function compareSnapshot(
   rawSnapshot: ClusterSnapshot,
   earlierEvents = 0,
 ): Comparison {
-  // A node that has left the cluster lists only itself. Treat its response as if nobody had responded, or all the other
-  // nodes would appear to have been removed.
-  const { at, watchedMs, gapMs } = rawSnapshot
-  const snapshot = isAnswerFromNonMember(state, rawSnapshot) ? { at, watchedMs, gapMs } : rawSnapshot
-
-  // `next` starts as a copy of the previous state. Each step below compares the snapshot with one part of the state,
-  // and then replaces that part in `next`.
+  const snapshot = dropResponsesOfNonMember(state, rawSnapshot)
   const before = chooseBaseState(state, snapshot, earlierEvents)
-  const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
-  const collector = new EventCollector(cluster, next, snapshot)
+  const clockSkewMs = measureClockSkew(before, snapshot)
+  const collector = new EventCollector(cluster, { ...before, clockSkewMs }, snapshot)
 
   // Record any period in which no watcher ran, and check whether a node with quorum has responded.
-  next.unwatched = noteUnwatched(before.unwatched, rawSnapshot, collector.now)
-  next.freshness = compareFreshness(before, snapshot, collector)
+  const latestGap = noteMonitoringGap(before.unwatched, rawSnapshot, collector.now)
+  const freshness = compareFreshness(before, snapshot, collector)
+  const withFreshness: WatchState = { ...before, clockSkewMs, freshness, unwatched: latestGap }
+
   // A node without quorum returns stale data, so only look for other changes if the data is fresh.
-  if (next.freshness.state === 'fresh') compareCluster(before, next, snapshot, collector)
-  next.eventCounts = collector.counts
+  const compared =
+    freshness.state === 'fresh' ? compareCluster(before, withFreshness, snapshot, collector) : withFreshness
 
   // If no watcher ran for a while, use the uptimes to find what restarted, and mark events that may date from then.
-  if (next.unwatched) next.unwatched = findRestarts(next.unwatched, before, snapshot, collector.now)
-  const events = collector.events.map((event) => markIfUnwatched(event, next.unwatched))
+  const gap = latestGap && findRestarts(latestGap, before, snapshot, collector.now)
+  const events = collector.events.map((event) => markIfFromGap(event, gap))
   // The steps emit events by topic, so sort them by time: a guest's recovery must come before its node's return.
   events.sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
 
-  const view = describeView(next.freshness, snapshot, collector.now)
-  // List the nodes that haven't finished booting. An incident stays open while one of its nodes is on this list.
-  const awaitedBoots = listAwaitedBoots(next)
-  if (awaitedBoots.length > 0) view.awaitedBoots = awaitedBoots
-  if (next.unwatched) view.gap = toGap(next.unwatched)
-  if (next.unwatched && isCatchingUp(next.unwatched, view, watchedMs)) view.isCatchingUp = true
-
-  // Steps return the same object if nothing changed. `watchedMs` differs in every poll, so set it after this check.
-  const keys = Object.keys(next) as (keyof WatchState)[]
-  const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
-  return { state: isUnchanged ? state : { ...next, watchedMs }, events, view }
+  const after: WatchState = { ...compared, unwatched: gap, eventCounts: collector.counts }
+  const view = summarizeCluster(after, snapshot, collector.now)
+  if (state !== undefined && isUnchanged(state, after)) return { state, events, view }
+  // The watcher's clock advances with every poll, so it only goes into a state that has other changes.
+  return { state: { ...after, watchedMs: snapshot.watchedMs }, events, view }
 }
 
-/** Runs all the comparisons that need a snapshot with quorum, and writes their results to `next`. */
+/**
+ * Treats the responses of a node that has left the cluster as if nobody had responded. That node lists only itself, so
+ * all the others would appear to have been removed.
+ */
+function dropResponsesOfNonMember(state: WatchState | undefined, snapshot: ClusterSnapshot): ClusterSnapshot {
+  if (!isAnswerFromNonMember(state, snapshot)) return snapshot
+  return { at: snapshot.at, watchedMs: snapshot.watchedMs, gapMs: snapshot.gapMs }
+}
+
+/** Compares the fields by identity, which works because a step returns the same object if nothing changed. */
+function isUnchanged(before: WatchState, after: WatchState): boolean {
+  const keys = Object.keys(after) as (keyof WatchState)[]
+  return keys.every((key) => after[key] === before[key])
+}
+
+function summarizeCluster(state: WatchState, snapshot: ClusterSnapshot, nowMs: number): ClusterView {
+  const view = describeView(state.freshness, snapshot, nowMs)
+
+  // List the nodes that haven't finished booting. An incident stays open while one of its nodes is on this list.
+  const awaitedBoots = listAwaitedBoots(state)
+  if (awaitedBoots.length > 0) view.awaitedBoots = awaitedBoots
+
+  const gap = state.unwatched
+  if (gap) {
+    view.gap = toUncertainPeriod(gap)
+    if (isCatchingUp(gap, view, snapshot.watchedMs)) view.isCatchingUp = true
+  }
+  return view
+}
+
+/**
+ * Runs all the comparisons that need a snapshot with quorum, and returns the new state.
+ * @param before the state of the previous poll
+ * @param withFreshness the same state, except that it says that the cluster has quorum now
+ */
 function compareCluster(
   before: WatchState,
-  next: WatchState,
+  withFreshness: WatchState,
   fullSnapshot: ClusterSnapshot,
   collector: EventCollector,
-) {
-  // Remember when we got the first snapshot with quorum. Tasks that finished before then aren't reported.
-  const isFirstSnapshot = next.startedAt === 0
-  if (isFirstSnapshot) next.startedAt = Math.floor(collector.now / 1000)
-  if (fullSnapshot.status) next.clusterName = fullSnapshot.status.cluster?.name
-
-  next.nodes = noteOutage(before, fullSnapshot, collector.now)
-  // Restart the timeout for a dead HA master when quorum returns, because no node could take over without quorum.
-  const isQuorumBack = before.freshness.state !== 'fresh'
-  if (isQuorumBack && next.ha.deadSince !== undefined) next.ha = { ...next.ha, deadSince: fullSnapshot.watchedMs }
+): WatchState {
+  const state = prepareComparison(before, withFreshness, fullSnapshot, collector.now)
 
   // Ignore the HA manager's status if it is outdated. A node that has just rejoined may still serve the status from
   // before its failure, which would make guests appear to move back.
-  const { ha, manager } = compareManager(next, fullSnapshot, collector)
+  const { ha, manager } = compareManager(state, fullSnapshot, collector)
   const snapshot = { ...fullSnapshot }
   if (manager === 'outdated') delete snapshot.manager
 
-  // `unseenMs` is how long a change may have gone unnoticed, which is usually the time since the last poll.
-  const unseenMs = measureUnseenMs(before.freshness, snapshot)
-  const services = compareNodesAndHaGuests(next, ha, { snapshot, manager, unseenMs, collector })
+  const maxDelayMs = measureUnseenMs(before.freshness, snapshot)
+  const poll: PollFacts = { snapshot, manager, maxDelayMs, collector }
+  const { withHaGuests, services } = compareNodesAndHaGuests(state, ha, poll)
+  const withGuests = compareAllGuests(withHaGuests, poll)
 
-  // Check for guest faults before updating the inventory. We detect that a guest has died by finding it running in the
-  // old inventory but not in the snapshot.
-  next.faults = compareGuestFaults(next, snapshot, collector)
-  next.inventory = updateInventory(next, snapshot)
-  next.silence = compareSilence(next, snapshot, collector)
-  next.tasks = compareTasks(next, snapshot, services, collector)
-  next.storages = compareStorages(next, snapshot, collector)
-  next.votes = compareVotes(next, snapshot, collector)
-  next.replication = compareReplication(next, snapshot, collector)
-  if (snapshot.ceph) next.ceph = compareCeph(next, snapshot.ceph, collector)
+  // These steps don't depend on each other.
+  const after: WatchState = {
+    ...withGuests,
+    silence: compareSilence(withGuests, snapshot, collector),
+    tasks: compareTasks(withGuests, snapshot, services, collector),
+    storages: compareStorages(withGuests, snapshot, collector),
+    votes: compareVotes(withGuests, snapshot, collector),
+    replication: compareReplication(withGuests, snapshot, collector),
+  }
+  if (snapshot.ceph) after.ceph = compareCeph(withGuests, snapshot.ceph, collector)
+  return after
 }
 
-/** Compares the nodes and the HA guests (Proxmox calls them "services"). Returns the services' new state. */
-function compareNodesAndHaGuests(next: WatchState, newHa: WatchState['ha'], poll: PollFacts) {
+/** Returns the state to compare a snapshot with, adjusted in case the cluster had no quorum until now. */
+function prepareComparison(
+  before: WatchState,
+  withFreshness: WatchState,
+  snapshot: ClusterSnapshot,
+  nowMs: number,
+): WatchState {
+  const state = { ...withFreshness, nodes: applyClusterOutage(before, snapshot, nowMs) }
+  if (snapshot.status) state.clusterName = snapshot.status.cluster?.name
+
+  // Remember when we got the first snapshot with quorum. Tasks that finished before then aren't reported.
+  const isFirstSnapshot = before.startedAt === 0
+  if (isFirstSnapshot) state.startedAt = Math.floor(nowMs / 1000)
+
+  // Restart the timeout for a dead HA master when quorum returns, because no node could take over without quorum.
+  const isQuorumBack = before.freshness.state !== 'fresh'
+  if (isQuorumBack && before.ha.deadSince !== undefined) state.ha = { ...before.ha, deadSince: snapshot.watchedMs }
+  return state
+}
+
+/** Compares the nodes and the HA guests (Proxmox calls them "services"). `ha` is the HA manager's new state. */
+function compareNodesAndHaGuests(state: WatchState, ha: WatchState['ha'], poll: PollFacts) {
   const { snapshot, manager, collector } = poll
-  const nodes = compareNodes(next, poll)
+  const nodes = compareNodes(state, poll)
   compareBoots(snapshot, nodes, collector)
 
-  // Update `next.ha` between these steps. `compareServices` needs the old value, to ignore moves that were made while
-  // HA was disarmed. The later steps need the new value, so that they don't report stuck guests right after HA has been
-  // disarmed.
-  const changes = manager === 'outdated' ? keepServices(next) : compareServices(next, snapshot, nodes, collector)
-  next.ha = newHa
+  // `compareServices` needs the manager's old state, to ignore moves that were made while HA was disarmed.
+  const changes = manager === 'outdated' ? keepServices(state) : compareServices(state, snapshot, nodes, collector)
 
-  next.openStarts = rememberOpenStarts(next, snapshot)
-  const guests = compareStartTimes(next, snapshot, changes, nodes.value, collector)
-  reportRecoveredGuests(next, changes, snapshot, guests, collector)
-  reportStuckServices(next, snapshot, changes, collector)
+  // The other steps need its new state, so that they don't report stuck guests right after HA has been disarmed. They
+  // compare with the old nodes, services and guests, and may still edit the new ones.
+  const withNewHa: WatchState = { ...state, ha, openStarts: rememberOpenStarts(state, snapshot) }
+  const guests = compareStartTimes(withNewHa, snapshot, changes, nodes.value, collector)
+  reportRecoveredGuests(withNewHa, changes, snapshot, guests, collector)
+  reportStuckServices(withNewHa, snapshot, changes, collector)
   if (manager === 'working') compareLrms(snapshot, nodes, collector)
 
-  // Replace these parts last, because the steps above read their old values and are still editing the new ones.
-  next.services = changes.services.value
-  next.guests = guests.value
-  next.nodes = nodes.value
-  return changes.services
+  const { services } = changes
+  const withHaGuests: WatchState = { ...withNewHa, nodes: nodes.value, services: services.value, guests: guests.value }
+  return { withHaGuests, services }
+}
+
+/** Reports the guests that have died or frozen, with or without HA, and updates the inventory of all guests. */
+function compareAllGuests(state: WatchState, { snapshot, collector }: PollFacts): WatchState {
+  // This needs the old inventory: a guest has died if it is running there but not in the snapshot.
+  const withFaults: WatchState = { ...state, faults: compareGuestFaults(state, snapshot, collector) }
+  return { ...withFaults, inventory: updateInventory(withFaults, snapshot) }
 }
 
 /**
@@ -196,7 +242,7 @@ function measureClockSkew(before: WatchState, snapshot: ClusterSnapshot): number
   const { clockSkewMs, ha, freshness } = before
   const { manager, at, gapMs } = snapshot
 
-  // Without quorum the manager writes nothing, so its last timestamp would freeze the clock for the whole outage.
+  // Without quorum the manager writes nothing, so its last timestamp would freeze the clock until quorum is back.
   if (freshness.state !== 'fresh' || !isQuorate(snapshot)) return clockSkewMs
 
   // Only trust a timestamp that has advanced since the last poll. The first one we see may be from a dead manager.

@@ -1,8 +1,8 @@
 /**
- * Copy-on-write drafts for the keyed records in the cluster watcher's state. `Draft` is for small records and
- * `TableDraft` for large ones.
+ * Editable, copy-on-write views of the keyed records in the cluster watcher's state. `CopyOnWriteRecord` is for small
+ * records and `CopyOnWriteTable` for large ones.
  *
- * A draft never modifies the record that it was created from. If nothing is changed, or a row is only set to an equal
+ * A view never modifies the record that it was created from. If nothing is changed, or a row is only set to an equal
  * value, `value` is still the original object. The watcher can therefore use `===` to detect that a poll has nothing to
  * store.
  */
@@ -10,8 +10,8 @@ import { RowIndex } from './row-index.ts'
 
 export type Row = object | string | number | boolean
 
-/** A draft of a record with up to a few hundred rows. The first change copies the whole record. */
-export class Draft<T extends Row> {
+/** A view of a record with up to a few hundred rows. The first change copies the whole record. */
+export class CopyOnWriteRecord<T extends Row> {
   readonly #original: Readonly<Record<string, T>>
   #copy: Record<string, T> | undefined
 
@@ -62,7 +62,7 @@ export const emptyTable: PagedTable<never> = { size: 0, pages: [{}] }
 const rowsPerPage = 16
 
 /**
- * A fast lookup of all rows in one version of a table. The first draft to change that version takes the index over and
+ * A fast lookup of all rows in one version of a table. The first view to change that version takes the index over and
  * keeps it up to date for the next version.
  */
 interface Index<T> {
@@ -73,18 +73,18 @@ interface Index<T> {
 /** Indexes only live in memory, so a table that was read from Redis gets a new one. */
 const indexByPages = new WeakMap<PagedTable<Row>['pages'], Index<Row>>()
 
-/** A draft of a table with thousands of rows. A change only copies the affected page and the list of pages. */
-export class TableDraft<T extends Row> {
+/** A view of a table with thousands of rows. A change only copies the affected page and the list of pages. */
+export class CopyOnWriteTable<T extends Row> {
   readonly #original: PagedTable<T>
   #size: number
   #pages: PagedTable<T>['pages']
   #index: Index<T> | undefined
 
   /**
-   * Creates a draft with an index, for a pass over all guests. Every page has different keys, so V8 can't optimize
+   * Creates a view with an index, for a pass over all guests. Every page has different keys, so V8 can't optimize
    * lookups in them, and finding a row would take longer than comparing it (`npm run bench -- --only watch-diff`).
    */
-  static indexed<T extends Row>(original: PagedTable<T>): TableDraft<T> {
+  static indexed<T extends Row>(original: PagedTable<T>): CopyOnWriteTable<T> {
     const { pages } = original
     if (!indexByPages.has(pages)) {
       const rows = new RowIndex<T>()
@@ -92,9 +92,9 @@ export class TableDraft<T extends Row> {
       indexByPages.set(pages, { pages, rows })
     }
 
-    const draft = new TableDraft(original)
-    draft.#index = indexByPages.get(pages) as Index<T>
-    return draft
+    const view = new CopyOnWriteTable(original)
+    view.#index = indexByPages.get(pages) as Index<T>
+    return view
   }
 
   constructor(original: PagedTable<T>) {
@@ -141,12 +141,12 @@ export class TableDraft<T extends Row> {
     return unwanted
   }
 
-  /** The index's rows. Undefined if there is no index, or if another draft of the same table has taken it over. */
+  /** The index's rows. Undefined if there is no index, or if another view of the same table has taken it over. */
   get #indexedRows(): RowIndex<T> | undefined {
     return this.#index?.pages === this.#pages ? this.#index.rows : undefined
   }
 
-  /** Switches to a new list of pages, and moves the index along if this draft can still use it. */
+  /** Switches to a new list of pages, and moves the index along if this view can still use it. */
   #replacePages(pages: PagedTable<T>['pages']): void {
     if (this.#index?.pages === this.#pages) {
       indexByPages.delete(this.#pages)

@@ -7,7 +7,7 @@
  * starts over while the event log already has entries, the log's length is included, as in `node.lost:pve1:57.1`.
  */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import { Draft } from './copy-on-write.ts'
+import { CopyOnWriteRecord } from './copy-on-write.ts'
 import { severityOf } from './severity.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
@@ -35,12 +35,12 @@ export class EventCollector {
   /** How many times faster Proxmox's clock runs than ours. Only above 1 in the simulated lab. */
   readonly #clockSpeed: number
   readonly #cluster: string
-  readonly #counts: Draft<number>
+  readonly #counts: CopyOnWriteRecord<number>
   readonly #earlierEvents: number
 
   constructor(cluster: string, state: WatchState, snapshot: ClusterSnapshot) {
     this.#cluster = cluster
-    this.#counts = new Draft(state.eventCounts)
+    this.#counts = new CopyOnWriteRecord(state.eventCounts)
     this.#earlierEvents = state.earlierEvents
     this.seenAt = snapshot.at
     this.#watchedMs = snapshot.watchedMs

@@ -7,8 +7,8 @@
  * crash stores either both or neither. If a process freezes, loses its lease and then resumes, its `append` is rejected
  * and can't duplicate the events of the process that took over.
  *
- * Every entry is "sealed", meaning signed with Quorum's key. The signature also covers the entry's position, so write
- * access to Redis isn't enough to add or reorder events.
+ * Every entry is signed with Quorum's key: `recordCrypto.wrap` signs a value, and `unwrap` verifies it. The signature
+ * also covers the entry's position, so write access to Redis isn't enough to add or reorder events.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
@@ -38,7 +38,7 @@ export interface StoredState<S> {
 export interface Poll {
   /** The wall-clock time of the poll, in milliseconds. */
   at: number
-  /** The total time for which the cluster has been watched, in milliseconds. */
+  /** The time of the poll on a clock that never goes backwards, and that stands still while no watcher runs. */
   watchedMs: number
   view: ClusterView
   /** Storages that are lost although Proxmox may still list them as available, each as `storage/node`. */
@@ -56,8 +56,8 @@ export interface LoggedEvent {
 const maxEvents = 20_000
 /** How long a shared snapshot, and a reader's request to share snapshots, stay in Redis. */
 const sharedSnapshotTtlMs = 20_000
-/** How long the time of a look stays in Redis. It only matters just after a start. */
-const lookedAtTtlMs = 60_000
+/** How long the mark of `markIncidentsUpToDate` stays in Redis. It only matters just after a start. */
+const upToDateMarkTtlMs = 60_000
 /**
  * The longest that `wait` blocks. Readers must check again this often, because a disconnect can lose a notification.
  */
@@ -67,19 +67,20 @@ const checkIntervalMs = 2000
  * Acquires or renews the lease. Returns its token, `COUNT:HOLDER`, or nil if another process holds it. The count goes
  * up with each new lease, so a holder can tell when its lease expired in between. `capLeaseLua` shortens a lease that
  * was extended by a jump of the clock.
- *
- * KEYS: lease, lease counter. ARGV: holder, ttlMs.
  */
 const acquireScript = `
 ${capLeaseLua}
-local lease = redis.call('GET', KEYS[1])
+local leaseKey, counterKey = unpack(KEYS)
+local holder, ttlMs = unpack(ARGV)
+local lease = redis.call('GET', leaseKey)
 if lease then
-  if string.sub(lease, -#ARGV[1] - 1) ~= ':' .. ARGV[1] then return nil end
-  redis.call('PEXPIRE', KEYS[1], ARGV[2])
+  local isOurs = string.sub(lease, -#holder - 1) == ':' .. holder
+  if not isOurs then return nil end
+  redis.call('PEXPIRE', leaseKey, ttlMs)
   return lease
 end
-lease = redis.call('INCR', KEYS[2]) .. ':' .. ARGV[1]
-redis.call('SET', KEYS[1], lease, 'PX', ARGV[2])
+lease = redis.call('INCR', counterKey) .. ':' .. holder
+redis.call('SET', leaseKey, lease, 'PX', ttlMs)
 return lease`
 
 /**
@@ -100,28 +101,37 @@ redis.call('HSET', stateKey, 'revision', revision + 1, 'memory', state, 'last', 
 if #ARGV > 5 then redis.call('PUBLISH', channel, cursor) end
 return 1`
 
-/** Stores the latest poll, or returns 0 if the caller has lost the lease. KEYS: lease, poll. ARGV: token, poll. */
+/** Stores the latest poll, or returns 0 if the caller has lost the lease. */
 const pollScript = `
-if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
-redis.call('SET', KEYS[2], ARGV[2])
+local leaseKey, pollKey = unpack(KEYS)
+local token, poll = unpack(ARGV)
+if redis.call('GET', leaseKey) ~= token then return 0 end
+redis.call('SET', pollKey, poll)
 return 1`
 
 type Options = Keyspace & { cluster: string }
 
-/**
- * Builds the Redis keys and channel names for a cluster. Don't rename them or the `watch-…` labels that we sign with,
- * because they are part of the stored data.
- */
+/** The label that is signed with each kind of value. These labels are stored, so they can't be renamed. */
+const signedAs = {
+  state: 'watch-memory',
+  event: 'watch-event',
+  lastPoll: 'watch-beat',
+  snapshot: 'watch-look',
+  incidentsUpToDate: 'watch-looked',
+} as const
+
+/** Builds the Redis keys and channel names for a cluster. They can't be renamed either. */
 function buildKeys({ prefix, cluster }: Options) {
   const base = `${prefix}:watch:${cluster}`
   return {
     base,
     lease: `${base}:lease`,
     leaseCounter: `${base}:leases`,
+    /** A hash with the signed state (`memory`), its `revision`, and the cursor of the newest event (`last`). */
     state: `${base}:kept`,
     stream: `${base}:stream`,
     lastPoll: `${base}:beat`,
-    lookedAt: `${base}:looked`,
+    incidentsUpToDate: `${base}:looked`,
     snapshot: `${base}:look`,
     snapshotWanted: `${base}:wanted`,
     eventChannel: `${base}:events`,
@@ -146,16 +156,16 @@ export class EventLog<S extends object = object> {
     this.#keys = buildKeys(options)
     this.#trackRecord = options.recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
 
-    const { eventChannel, wakeChannel } = this.#keys
-    const notify = (channel: string): void => {
-      if (channel === eventChannel) for (const listener of this.#eventListeners) listener()
-      if (channel === wakeChannel) for (const listener of this.#wakeListeners) listener()
-    }
     // Ignore a failed subscription. It only causes delays, because readers and the watcher also run on timers.
-    subscriber.subscribe(eventChannel, wakeChannel).catch(() => {})
-    subscriber.on('message', notify)
+    subscriber.subscribe(this.#keys.eventChannel, this.#keys.wakeChannel).catch(() => {})
+    subscriber.on('message', (channel: string) => this.#notifyListeners(channel))
     // Wake the readers after a reconnect, since they may have missed notifications while we were disconnected.
-    subscriber.on('ready', () => notify(eventChannel))
+    subscriber.on('ready', () => this.#notifyListeners(this.#keys.eventChannel))
+  }
+
+  #notifyListeners(channel: string): void {
+    if (channel === this.#keys.eventChannel) for (const listener of this.#eventListeners) listener()
+    if (channel === this.#keys.wakeChannel) for (const listener of this.#wakeListeners) listener()
   }
 
   /** Acquires or renews the lease. Returns `undefined` if another process holds it. */
@@ -189,11 +199,13 @@ export class EventLog<S extends object = object> {
     const { position } = this.#keys
     const { revision, lastCursor } = stored
     const next = { state, revision: revision + 1, lastCursor: lastCursor + events.length }
-    const sealedState = recordCrypto.wrap('watch-memory', position(next.revision, next.lastCursor), state)
-    const sealedEvents = events.map((event, i) => recordCrypto.wrap('watch-event', position(lastCursor + i + 1), event))
+    const signedState = recordCrypto.wrap(signedAs.state, position(next.revision, next.lastCursor), state)
+    const signedEvents = events.map((event, i) =>
+      recordCrypto.wrap(signedAs.event, position(lastCursor + i + 1), event),
+    )
 
     const keys = [this.#keys.lease, this.#keys.state, this.#keys.stream, this.#keys.eventChannel]
-    const values = [lease.token, revision, sealedState, lastCursor, maxEvents, ...sealedEvents]
+    const values = [lease.token, revision, signedState, lastCursor, maxEvents, ...signedEvents]
     const reply = await redis.eval(appendScript, keys.length, ...keys, ...values)
     if (reply !== 1) return 'conflict'
 
@@ -203,31 +215,31 @@ export class EventLog<S extends object = object> {
 
   /** Returns up to `limit` events after a cursor (0 to read from the start), oldest first. Skips forged events. */
   async read(after: number, limit = 100): Promise<LoggedEvent[]> {
-    const { redis, recordCrypto } = this.#options
     let afterId = `${after}-0`
-    for (;;) {
+    while (true) {
       // The `(` makes the range exclusive, so that it starts after `afterId`.
-      const rows = await redis.xrange(this.#keys.stream, `(${afterId}`, '+', 'COUNT', limit)
-      const events = rows.flatMap(([id, fields]) => {
-        const cursor = Number(id.split('-')[0])
-        const event = recordCrypto.unwrap<ClusterEvent>('watch-event', this.#keys.position(cursor), fields[1])
-        return event ? [{ cursor, event }] : []
-      })
-      if (events.length > 0 || rows.length < limit) return events
+      const rows = await this.#options.redis.xrange(this.#keys.stream, `(${afterId}`, '+', 'COUNT', limit)
+      const events = rows.map((row) => this.#verifyRow(row)).filter((logged) => logged !== undefined)
+      const lastId = rows.at(-1)?.[0]
+      if (events.length > 0 || rows.length < limit || lastId === undefined) return events
 
       // The whole page was forged, so read on. An empty result would keep the reader from the genuine events after it.
-      afterId = rows.at(-1)![0]
+      afterId = lastId
     }
+  }
+
+  /** Returns the event in a row of the stream, or `undefined` if it is forged. The row's ID is `CURSOR-0`. */
+  #verifyRow([id, [_fieldName, signed]]: [id: string, fields: string[]]): LoggedEvent | undefined {
+    const cursor = Number(id.split('-')[0])
+    const event = this.#options.recordCrypto.unwrap<ClusterEvent>(signedAs.event, this.#keys.position(cursor), signed)
+    return event ? { cursor, event } : undefined
   }
 
   /** Waits for an event after the given cursor. Returns `none` after two seconds, or when the signal aborts. */
   async wait(after: number, signal: AbortSignal): Promise<'event' | 'none'> {
-    let wakeUp = (_result: 'event' | 'none'): void => {}
-    const woken = new Promise<'event' | 'none'>((resolve) => {
-      wakeUp = resolve
-    })
-    const onEvent = (): void => wakeUp('event')
-    const giveUp = (): void => wakeUp('none')
+    const result = Promise.withResolvers<'event' | 'none'>()
+    const onEvent = (): void => result.resolve('event')
+    const giveUp = (): void => result.resolve('none')
     const timer = setTimeout(giveUp, checkIntervalMs)
     this.#eventListeners.add(onEvent)
     signal.addEventListener('abort', giveUp)
@@ -236,7 +248,8 @@ export class EventLog<S extends object = object> {
       // Check for existing events only after adding the listener, or we could miss an event appended in between.
       const lastCursor = await this.#options.redis.hget(this.#keys.state, 'last')
       if (signal.aborted) return 'none'
-      return Number(lastCursor ?? 0) > after ? 'event' : await woken
+      if (Number(lastCursor ?? 0) > after) return 'event'
+      return await result.promise
     } finally {
       clearTimeout(timer)
       this.#eventListeners.delete(onEvent)
@@ -247,8 +260,8 @@ export class EventLog<S extends object = object> {
   /** Stores the latest poll. Returns `conflict` if we have lost the lease, leaving the new holder's poll in place. */
   async recordPoll(lease: Lease, poll: Poll): Promise<'stored' | 'conflict'> {
     const { redis, recordCrypto } = this.#options
-    const sealed = recordCrypto.wrap('watch-beat', this.#keys.base, poll)
-    const reply = await redis.eval(pollScript, 2, this.#keys.lease, this.#keys.lastPoll, lease.token, sealed)
+    const signed = recordCrypto.wrap(signedAs.lastPoll, this.#keys.base, poll)
+    const reply = await redis.eval(pollScript, 2, this.#keys.lease, this.#keys.lastPoll, lease.token, signed)
     return reply === 1 ? 'stored' : 'conflict'
   }
 
@@ -268,11 +281,14 @@ export class EventLog<S extends object = object> {
     return (await this.lastPoll())?.view
   }
 
-  /** Records that the open incidents reflect the poll that began at `polledAt`, and a reading of their guests. */
-  async recordLook(polledAt: number): Promise<void> {
+  /**
+   * Records that the open incidents reflect the poll that began at `polledAt`, and the state of their guests. After a
+   * start, on-call notifications wait for this, so that nobody is woken for a failure that is over.
+   */
+  async markIncidentsUpToDate(polledAt: number): Promise<void> {
     const { redis, recordCrypto } = this.#options
-    const sealed = recordCrypto.wrap('watch-looked', this.#keys.base, { polledAt })
-    await redis.set(this.#keys.lookedAt, sealed, 'PX', lookedAtTtlMs)
+    const signed = recordCrypto.wrap(signedAs.incidentsUpToDate, this.#keys.base, { polledAt })
+    await redis.set(this.#keys.incidentsUpToDate, signed, 'PX', upToDateMarkTtlMs)
   }
 
   /** Asks the watcher to poll early, whichever process it runs in. Used after a webhook from Proxmox, for example. */
@@ -294,8 +310,8 @@ export class EventLog<S extends object = object> {
   async sharedSnapshot<T>(): Promise<T | undefined> {
     const { redis, recordCrypto } = this.#options
     const { base, snapshot, snapshotWanted } = this.#keys
-    const [sealed] = await Promise.all([redis.get(snapshot), redis.set(snapshotWanted, '1', 'PX', sharedSnapshotTtlMs)])
-    return recordCrypto.unwrap<T>('watch-look', base, sealed)
+    const [signed] = await Promise.all([redis.get(snapshot), redis.set(snapshotWanted, '1', 'PX', sharedSnapshotTtlMs)])
+    return recordCrypto.unwrap<T>(signedAs.snapshot, base, signed)
   }
 
   /** Stores the snapshot in Redis if any process has called `sharedSnapshot` recently. */
@@ -303,8 +319,8 @@ export class EventLog<S extends object = object> {
     const { redis, recordCrypto } = this.#options
     if (!(await redis.exists(this.#keys.snapshotWanted))) return
 
-    const sealed = recordCrypto.wrap('watch-look', this.#keys.base, snapshot)
-    await redis.set(this.#keys.snapshot, sealed, 'PX', sharedSnapshotTtlMs)
+    const signed = recordCrypto.wrap(signedAs.snapshot, this.#keys.base, snapshot)
+    await redis.set(this.#keys.snapshot, signed, 'PX', sharedSnapshotTtlMs)
   }
 
   /** Returns the revision for the record monitor, or `undefined` if Redis is missing the state or the newest event. */
@@ -320,25 +336,25 @@ export class EventLog<S extends object = object> {
 /** Returns the watcher's latest poll. This and `readStoredState` can be used without subscribing to events. */
 export async function readLastPoll(options: Options): Promise<Poll | undefined> {
   const keys = buildKeys(options)
-  return options.recordCrypto.unwrap('watch-beat', keys.base, await options.redis.get(keys.lastPoll))
+  return options.recordCrypto.unwrap(signedAs.lastPoll, keys.base, await options.redis.get(keys.lastPoll))
 }
 
-/** Returns the time that was last passed to `recordLook`, or `undefined` if there has been no recent look. */
-export async function readLookedAt(options: Options): Promise<number | undefined> {
+/** Returns the time that was last passed to `markIncidentsUpToDate`, if that was within the last minute. */
+export async function readIncidentsUpToDateAt(options: Options): Promise<number | undefined> {
   const keys = buildKeys(options)
-  const sealed = await options.redis.get(keys.lookedAt)
-  return options.recordCrypto.unwrap<{ polledAt: number }>('watch-looked', keys.base, sealed)?.polledAt
+  const signed = await options.redis.get(keys.incidentsUpToDate)
+  return options.recordCrypto.unwrap<{ polledAt: number }>(signedAs.incidentsUpToDate, keys.base, signed)?.polledAt
 }
 
 /** Reads the watcher's stored state and verifies its signature. */
 export async function readStoredState<S extends object>(options: Options): Promise<StoredState<S>> {
   const keys = buildKeys(options)
-  const [revision, sealed, last] = await options.redis.hmget(keys.state, 'revision', 'memory', 'last')
+  const [revision, signed, last] = await options.redis.hmget(keys.state, 'revision', 'memory', 'last')
   const stored = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
-  if (!sealed) return stored
+  if (!signed) return stored
 
   // Return the revision and cursor even if the state is forged, because `append` needs them to replace it.
   const position = keys.position(stored.revision, stored.lastCursor)
-  const state = options.recordCrypto.unwrap<S>('watch-memory', position, sealed)
+  const state = options.recordCrypto.unwrap<S>(signedAs.state, position, signed)
   return state ? { ...stored, state } : { ...stored, isForged: true }
 }

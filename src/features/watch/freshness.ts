@@ -12,9 +12,9 @@
  */
 import { hasLeftCluster, isUp } from '../../core/evidence/node-liveness.ts'
 import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
+import type { UncertainPeriod } from './monitoring-gap.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
-import type { WatchGap } from './unwatched.ts'
 
 /** Whether our data about a cluster is current. Messages that show the cluster's state must say so if it isn't. */
 export interface ClusterView {
@@ -31,7 +31,7 @@ export interface ClusterView {
   /** The nodes that are offline or still booting. Omitted if there are none. */
   awaitedBoots?: readonly string[]
   /** The latest period in which no watcher was running, as during a restart. */
-  gap?: WatchGap
+  gap?: UncertainPeriod
   /** Set for the first polls after that period, which haven't read every part of the cluster yet. */
   isCatchingUp?: true
 }
@@ -137,15 +137,15 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
   if (next.isLossReported) return
   if (!next.hasBeenFresh) return reportInitialQuorumLoss(next, snapshot, collector)
 
-  const hasSecondWitness = (snapshot.witnesses ?? []).length > 1
+  const isConfirmed = (snapshot.confirmingNodes ?? []).length > 1
   // If only one node says so, wait until the next poll agrees.
-  if (!hasSecondWitness && before.state !== 'stale') return
+  if (!isConfirmed && before.state !== 'stale') return
 
   next.isLossReported = true
-  const onlyWitness = hasSecondWitness ? undefined : answeredBy(snapshot)
+  const onlyNode = isConfirmed ? undefined : answeredBy(snapshot)
   collector.report('quorum.lost', '', {
-    node: onlyWitness,
-    cause: onlyWitness && 'one-witness',
+    node: onlyNode,
+    cause: onlyNode && 'one-witness',
     since: formatLossTime(next),
     beganAt: collector.fromWatchedTime(next.since),
     fencing: findArmedNodes(snapshot),
@@ -198,10 +198,10 @@ function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: Eve
  */
 export function isAnswerFromNonMember(
   state: WatchState | undefined,
-  { status, witnesses = [] }: ClusterSnapshot,
+  { status, confirmingNodes = [] }: ClusterSnapshot,
 ): boolean {
   if (state?.clusterName === undefined || status === undefined) return false
-  return !status.cluster && witnesses.length < 2
+  return !status.cluster && confirmingNodes.length < 2
 }
 
 /** Builds the `ClusterView` for this snapshot. `now` is in milliseconds on Proxmox's clock. */
@@ -217,11 +217,11 @@ export function describeView(freshness: Freshness, snapshot: ClusterSnapshot, no
 }
 
 /**
- * Returns whether a second node (a witness) has to confirm this snapshot. That is the case if the responding node has
- * no quorum, isn't in the cluster, or says that at least half of the nodes went offline at once. A node that is merely
- * cut off from the others would respond in this way.
+ * Returns whether a second node has to confirm this snapshot. That is the case if the responding node has no quorum,
+ * isn't in the cluster, or says that at least half of the nodes went offline at once. A node that is merely cut off
+ * from the others would respond in this way.
  */
-export function needsSecondWitness(state: WatchState | undefined, snapshot: ClusterSnapshot): boolean {
+export function needsConfirmation(state: WatchState | undefined, snapshot: ClusterSnapshot): boolean {
   const quorate = isQuorate(snapshot)
   if (quorate === undefined) return false
   if (!quorate || isAnswerFromNonMember(state, snapshot)) return true

@@ -20,8 +20,9 @@ import { judgeLiveness, listAbsentNodes } from '../../core/evidence/node-livenes
 import { quote } from '../../core/observed.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { getCachedSid } from './cached-sid.ts'
-import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
+import { CopyOnWriteRecord, CopyOnWriteTable, emptyTable } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
+import { awaitsFirstList } from './monitoring-gap.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import { getTaskError, type StartErrors } from './start-errors.ts'
@@ -38,7 +39,6 @@ import {
   staleListMs,
 } from './stop-reasons.ts'
 import { findReadUntil } from './tasks.ts'
-import { awaitsFirstList } from './unwatched.ts'
 
 /** How long a guest must stay stopped. A container that reboots itself is listed as stopped for one or two rounds. */
 const diedAfterMs = 30_000
@@ -78,11 +78,11 @@ interface Context {
   faults: FaultsState
   watchedMs: number
   /** The guests that have a fault or a pending stop, by service ID (`vm:100`). */
-  guests: TableDraft<WatchedGuest>
+  guests: CopyOnWriteTable<WatchedGuest>
   /** All guests as of the previous guest list. */
-  inventory: TableDraft<KnownGuest>
+  inventory: CopyOnWriteTable<KnownGuest>
   /** The guests that HA manages. */
-  services: TableDraft<ServiceState>
+  services: CopyOnWriteTable<ServiceState>
   /** Judges this poll's HA status on first use, since most polls don't need it. */
   readHaVerdict(): HaVerdict | undefined
   /** Each node's uptime in seconds. */
@@ -110,9 +110,9 @@ export function compareGuestFaults(
     before,
     faults,
     watchedMs,
-    guests: new TableDraft(faults.guests),
-    inventory: new TableDraft<KnownGuest>(before.inventory ?? emptyTable),
-    services: new TableDraft(before.services),
+    guests: new CopyOnWriteTable(faults.guests),
+    inventory: new CopyOnWriteTable<KnownGuest>(before.inventory ?? emptyTable),
+    services: new CopyOnWriteTable(before.services),
     readHaVerdict() {
       haVerdict ??= snapshot.ha && judgeHa(snapshot.ha, listAbsentNodes(snapshot.status?.members ?? []))
       return haVerdict
@@ -157,7 +157,7 @@ function recordPollingGap(
 /** Tracks since when each node with an unknown status has gone without reporting its guests. */
 function trackUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now: number): FaultsState['unseenSince'] {
   const unreported = new Set(nodes.filter((node) => judgeLiveness(node) === 'unknown').map(({ name }) => name))
-  const unseenSince = new Draft(faults.unseenSince)
+  const unseenSince = new CopyOnWriteRecord(faults.unseenSince)
   unseenSince.keepOnly((name) => unreported.has(name))
   for (const name of unreported) unseenSince.set(name, unseenSince.get(name) ?? now)
   return unseenSince.value

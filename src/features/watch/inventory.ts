@@ -7,7 +7,7 @@
 
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { getCachedSid } from './cached-sid.ts'
-import { emptyTable, type PagedTable, TableDraft } from './copy-on-write.ts'
+import { CopyOnWriteTable, emptyTable, type PagedTable } from './copy-on-write.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
@@ -28,7 +28,7 @@ export function updateInventory(
   const { inventory = emptyTable, nodes, clockSkewMs } = state
   if (!resources) return inventory
 
-  const guests = TableDraft.indexed<KnownGuest>(inventory)
+  const guests = CopyOnWriteTable.indexed<KnownGuest>(inventory)
   let listedCount = 0
   // Avoid `for…of`, which allocates an object per guest unless V8 has optimized this function.
   for (let i = 0; i < resources.guests.length; i++) {

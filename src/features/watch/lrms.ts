@@ -4,7 +4,7 @@
  */
 import { judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isBootAwaited } from './boots.ts'
-import type { Draft } from './copy-on-write.ts'
+import type { CopyOnWriteRecord } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchedNode } from './state.ts'
@@ -12,7 +12,11 @@ import type { WatchedNode } from './state.ts'
 /** How long an LRM may be silent before we report it, since a package update restarts it. */
 const lrmRestartMs = 60_000
 
-export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>, collector: EventCollector): void {
+export function compareLrms(
+  snapshot: ClusterSnapshot,
+  nodes: CopyOnWriteRecord<WatchedNode>,
+  collector: EventCollector,
+): void {
   for (const entry of snapshot.ha ?? []) {
     const { type, node: name, status } = entry
     const old = type === 'lrm' ? nodes.get(name) : undefined

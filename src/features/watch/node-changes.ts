@@ -9,7 +9,7 @@
  */
 import { isHaMoving } from '../../core/evidence/ha-protection.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
-import type { Draft } from './copy-on-write.ts'
+import type { CopyOnWriteRecord } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { ServiceState, WatchedNode, WatchState } from './state.ts'
 
@@ -20,7 +20,7 @@ export interface ServiceChange {
   now: ManagedService
   before: WatchState
   snapshot: ClusterSnapshot
-  nodes: Draft<WatchedNode>
+  nodes: CopyOnWriteRecord<WatchedNode>
 }
 
 /**

@@ -16,7 +16,7 @@ import {
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { emptyTable, TableDraft } from './copy-on-write.ts'
+import { CopyOnWriteTable, emptyTable } from './copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
 
@@ -32,7 +32,7 @@ export function rememberOpenStarts(state: WatchState, { tasks }: ClusterSnapshot
 
 /** Keeps the failed starts that are no longer listed, until the guest gets a newer task or leaves the node. */
 function keepUnlistedFailures({ openStarts = [], inventory }: WatchState, tasks: readonly Task[]): Task[] {
-  const guests = new TableDraft<KnownGuest>(inventory ?? emptyTable)
+  const guests = new CopyOnWriteTable<KnownGuest>(inventory ?? emptyTable)
   return openStarts.filter(({ type, id, node, starttime, exit }) => {
     if (exit === undefined || guests.get(`${type === 'vzstart' ? 'ct' : 'vm'}:${id}`)?.node !== node) return false
     return !tasks.some((task) => task.id === id && task.starttime >= starttime && !isConsoleTask(task))

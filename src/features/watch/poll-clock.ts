@@ -5,6 +5,7 @@
  * Gaps are measured on a monotonic clock. If NTP sets the wall clock forward by an hour, that must not look like an
  * hour in which nobody was watching.
  */
+import type { Poll } from './event-log.ts'
 import type { PollTime } from './snapshot.ts'
 
 /** The wall clock (`now`) and a monotonic clock (`steady`), both in milliseconds. */
@@ -24,9 +25,14 @@ export class PollClock {
   }
 
   /**
-   * Continues counting from the stored `watchedMs` after taking over. The first gap is at least one polling interval.
+   * Continues from what the previous holder of the lease has stored. The first gap is at least one polling interval.
    */
-  resume(watchedMs: number, pollMs: number): void {
+  takeOver(state: Pick<PollTime, 'watchedMs'> | undefined, lastPoll: Poll | undefined, pollMs: number): void {
+    this.trackStoredPoll(lastPoll?.at)
+
+    // Resume the total time watched, on which timeouts are based. The last poll's total can be newer than the state's,
+    // because a poll without changes doesn't store the state.
+    const watchedMs = state ? Math.max(state.watchedMs, lastPoll?.watchedMs ?? 0) : 0
     this.#start = { steadyAt: this.#clock.steady(), watchedMs }
     this.#minGapMs = pollMs
   }

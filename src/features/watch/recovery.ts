@@ -9,7 +9,7 @@
 import { judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { getCachedSid } from './cached-sid.ts'
-import type { TableDraft } from './copy-on-write.ts'
+import type { CopyOnWriteTable } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ComparedServices } from './services.ts'
@@ -43,7 +43,7 @@ export function reportRecoveredGuests(
   state: WatchState,
   { services, unsettled }: ComparedServices,
   snapshot: ClusterSnapshot,
-  guests: TableDraft<GuestRun>,
+  guests: CopyOnWriteTable<GuestRun>,
   collector: EventCollector,
 ): void {
   let rowsBySid: Map<string, ListedGuest> | undefined

@@ -11,7 +11,7 @@
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { getCachedSid } from './cached-sid.ts'
-import { TableDraft } from './copy-on-write.ts'
+import { CopyOnWriteTable } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ComparedServices } from './services.ts'
@@ -44,8 +44,8 @@ export function compareStartTimes(
   { services, removed }: Pick<ComparedServices, 'services' | 'removed'>,
   nodes: Readonly<Record<string, WatchedNode>>,
   collector: EventCollector,
-): TableDraft<GuestRun> {
-  const guests = TableDraft.indexed(before.guests)
+): CopyOnWriteTable<GuestRun> {
+  const guests = CopyOnWriteTable.indexed(before.guests)
   for (const sid of removed) guests.delete(sid)
   recordTasks(guests, snapshot.tasks)
   recordUnaskedStarts(guests, snapshot.tasks ?? [], nodes)
@@ -187,7 +187,7 @@ const isStartedByHaTask = ({ haStartAt }: GuestRun, restartedAt: number): boolea
 const isSameStartTime = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitterMs
 
 /** Records each guest's relevant tasks as soon as we see them, because a failed node takes its task list with it. */
-function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | undefined): void {
+function recordTasks(guests: CopyOnWriteTable<GuestRun>, tasks: readonly Task[] | undefined): void {
   for (const task of tasks ?? []) {
     const isRestart = restartTasks.test(task.type) || (!isByHa(task) && /^(qm|vz)start$/.test(task.type))
     const isFinishedStop = stopTasks.test(task.type) && task.endtime !== undefined
@@ -213,7 +213,11 @@ function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | unde
  * Records the starts by HA that follow a crash. A task explains at most one new process. Once that process has started,
  * the next start by HA is unexplained, no matter how soon it comes.
  */
-function recordUnaskedStarts(guests: TableDraft<GuestRun>, tasks: readonly Task[], nodes: WatchState['nodes']): void {
+function recordUnaskedStarts(
+  guests: CopyOnWriteTable<GuestRun>,
+  tasks: readonly Task[],
+  nodes: WatchState['nodes'],
+): void {
   const lifecycleTasks = tasks.filter((task) => isSuccessfulStart(task) || mayEndProcess(task))
   // Within the same second, sort starts last, because a migration begins before the start on its target node.
   lifecycleTasks.sort(

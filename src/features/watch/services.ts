@@ -10,16 +10,16 @@
 import type { EventKind } from '../../core/cluster-events.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
-import { type Draft, TableDraft } from './copy-on-write.ts'
+import { type CopyOnWriteRecord, CopyOnWriteTable } from './copy-on-write.ts'
 import { type EventCollector, preexistingCause } from './event-collector.ts'
 import { explainNodeChange, getSourceNode, type ServiceChange } from './node-changes.ts'
-import { inferFencing, plannedFlag } from './nodes.ts'
+import { inferFencing } from './nodes.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { ServiceState, WatchedNode, WatchState } from './state.ts'
 import { canGetStuck } from './stuck.ts'
 
 export interface ComparedServices {
-  services: TableDraft<ServiceState>
+  services: CopyOnWriteTable<ServiceState>
   /** The guests that have been removed from HA since the previous snapshot. */
   removed: readonly string[]
   /** The guests that are in a temporary state or not yet running after a recovery. Small even in a large cluster. */
@@ -30,7 +30,7 @@ type ReportGuestEvent = (kind: EventKind, details: object) => void
 
 /** Returns the services unchanged, for a snapshot without a current manager status. */
 export const keepServices = ({ services }: WatchState): ComparedServices => ({
-  services: new TableDraft(services),
+  services: new CopyOnWriteTable(services),
   removed: [],
   unsettled: [],
 })
@@ -45,10 +45,10 @@ export const keepServices = ({ services }: WatchState): ComparedServices => ({
 export function compareServices(
   before: WatchState,
   snapshot: ClusterSnapshot,
-  nodes: Draft<WatchedNode>,
+  nodes: CopyOnWriteRecord<WatchedNode>,
   collector: EventCollector,
 ): ComparedServices {
-  const services = TableDraft.indexed(before.services)
+  const services = CopyOnWriteTable.indexed(before.services)
   const managedServices = snapshot.manager?.services ?? {}
   const unsettled: string[] = []
 
@@ -73,7 +73,7 @@ export function compareServices(
 
   // If the counts match, no service was removed and we can skip the pass over all services.
   const removed = services.size === sids.length ? [] : services.keepOnly((sid) => Object.hasOwn(managedServices, sid))
-  const oldServices = new TableDraft(before.services)
+  const oldServices = new CopyOnWriteTable(before.services)
   for (const sid of removed) reportRemoved(sid, oldServices.get(sid)!, collector)
 
   return { services, removed, unsettled }
@@ -191,3 +191,7 @@ function reportRemoved(sid: string, old: ServiceState, collector: EventCollector
   if (!hasProblem && !old.recovery && !old.isStuckReported) return
   collector.report('guest.unmanaged', sid, { guest: sid, node: old.node }, collector.managerTime)
 }
+
+/** Returns `{ planned: true }` if the node went down on purpose, or else `{}`, to spread into an event's details. */
+const plannedFlag = (node: Pick<WatchedNode, 'planned'> | undefined): { planned?: true } =>
+  node?.planned ? { planned: true } : {}

@@ -32,7 +32,7 @@ export interface ClusterSnapshot {
   /** The same gap on a simulator's clock, which may run much faster. */
   simulatedGapMs?: number | undefined
   /** True if no watcher ran for some of that gap, however briefly. A slow poll doesn't count. */
-  followsUnwatchedTime?: boolean
+  followsMonitoringGap?: boolean
   /** `GET /cluster/ha/status/current`. We only parse the `status` text for information that no other field has. */
   ha?: readonly (Partial<HaEntry> & Pick<HaEntry, 'type' | 'node' | 'status'>)[]
   /** `GET /cluster/ha/status/manager_status`. The HA manager writes all of it at once, every 10 s. */
@@ -73,7 +73,7 @@ export interface ClusterSnapshot {
   /** The ID of the API token that made the requests. */
   token?: string | undefined
   /** The nodes that we queried because the first response was bad news and needed confirmation. */
-  witnesses?: readonly string[]
+  confirmingNodes?: readonly string[]
 }
 
 /** A guest as `/cluster/resources` lists it. */
@@ -92,7 +92,7 @@ export interface StorageVerdict {
 }
 
 /** The timing fields of a snapshot. */
-export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs' | 'followsUnwatchedTime'>
+export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs' | 'followsMonitoringGap'>
 
 /** Returns the node that responded, if the responses identify it. */
 export const answeredBy = (snapshot: ClusterSnapshot): string | undefined =>

@@ -14,7 +14,7 @@ import type { Silence } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
 import type { CephProblemState } from './ceph/compare.ts'
 import { emptyTable, type PagedTable } from './copy-on-write.ts'
-import type { UnwatchedPeriod } from './unwatched.ts'
+import type { MonitoringGap } from './monitoring-gap.ts'
 
 /** Increment this when a field changes its meaning. The watcher discards a stored state with a different version. */
 export const stateVersion = 4
@@ -61,7 +61,7 @@ export interface WatchState {
   /** Keyed by the problem's kind and item. Undefined until we have seen Ceph. */
   ceph?: Readonly<Record<string, CephProblemState>>
   /** The most recent period in which no watcher was running. */
-  unwatched?: UnwatchedPeriod | undefined
+  unwatched?: MonitoringGap | undefined
 }
 
 /** Whether our data is current. See `ClusterView` for the meaning of the states. */

@@ -16,7 +16,7 @@ import { type HaVerdict, protectionOf } from '../../core/evidence/ha-protection.
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { Draft } from './copy-on-write.ts'
+import { CopyOnWriteRecord } from './copy-on-write.ts'
 import type { PendingStop, ServiceState, WatchState } from './state.ts'
 import { findReadUntil } from './tasks.ts'
 
@@ -30,10 +30,13 @@ import { findReadUntil } from './tasks.ts'
  */
 type StopVerdict = 'explained' | 'pending' | 'unexplained'
 
-const stoppingTasks =
-  /^(qm|vz)(stop|shutdown|reboot|suspend|rollback|destroy|restore)$|^(qmigrate|vzmigrate|ha(stop|migrate))$/
+/** These match a task's type. `qm` is the prefix for VMs, and `vz` for containers. */
+const stoppingTasks = /^(qm|vz)(stop|shutdown|reboot|suspend|rollback|destroy|restore)$/
+const haTasks = /^ha(stop|migrate)$/
 const migrations = /^(qmigrate|vzmigrate)$/
 const startingTasks = /^(qm|vz)start$/
+/** The tasks that show whether a guest exists. */
+const existenceTasks = /^(qm|vz)(destroy|create|restore|start)$/
 
 /** How stale a guest's listed status can be. If a node's status daemon hangs, Proxmox repeats it for five minutes. */
 export const staleListMs = 6 * 60_000
@@ -46,18 +49,39 @@ export const listLagMs = 60_000
 
 type TasksByUpid = Readonly<Record<string, Task>>
 
+const isRunning = (task: Task): boolean => task.endtime === undefined
+const isBackup = ({ type }: Task): boolean => type === 'vzdump'
+const isMigration = ({ type }: Task): boolean => migrations.test(type)
+const isStopOrMove = (task: Task): boolean =>
+  stoppingTasks.test(task.type) || haTasks.test(task.type) || isMigration(task)
+
 export const isSuccessfulStart = (task: Task): boolean =>
-  startingTasks.test(task.type) && task.endtime !== undefined && hasSucceeded(task)
+  startingTasks.test(task.type) && !isRunning(task) && hasSucceeded(task)
+
+/** Returns whether the task can leave its guest stopped. A successful migration can't, as it keeps the power state. */
+function mayLeaveGuestStopped(task: Task): boolean {
+  const isCompletedMigration = isMigration(task) && !isRunning(task) && hasSucceeded(task)
+  return isStopOrMove(task) && !isCompletedMigration
+}
+
+/** Returns the end time in milliseconds, or infinity for a task that is still running. */
+const getEndMs = ({ endtime }: Task): number => (endtime === undefined ? Number.POSITIVE_INFINITY : endtime * 1000)
+
+/** Returns whether `start` came after `stop`. If they began in the same second, the end times decide. */
+function isStartAfter(start: Task, stop: Task): boolean {
+  if (start.starttime !== stop.starttime) return start.starttime > stop.starttime
+  return getEndMs(start) > getEndMs(stop)
+}
 
 /**
  * Returns the IDs (such as `vm:100`) of the guests that a task has deleted. Being missing from the guest list proves
  * nothing, because our token may just not be allowed to see the guest.
  */
 export function findDeletedGuests(tasks: readonly Task[]): string[] {
-  const changes = tasks.filter(
-    (task) => /^(qm|vz)(destroy|create|restore|start)$/.test(task.type) && hasSucceeded(task),
-  )
-  const newestByVmid = new Map(changes.sort((a, b) => getEndMs(a) - getEndMs(b)).map((task) => [task.id, task]))
+  const changes = tasks.filter((task) => existenceTasks.test(task.type) && hasSucceeded(task))
+  const oldestFirst = changes.toSorted((a, b) => getEndMs(a) - getEndMs(b))
+  // The map keeps the last task of each guest.
+  const newestByVmid = new Map(oldestFirst.map((task) => [task.id, task]))
   const deletions = [...newestByVmid.values()].filter(({ type }) => type.endsWith('destroy'))
   return deletions.map(({ type, id }) => `${type === 'vzdestroy' ? 'ct' : 'vm'}:${id}`)
 }
@@ -69,24 +93,17 @@ export function findDeletedGuests(tasks: readonly Task[]): string[] {
  */
 export function findTasksNeededSince(state: WatchState, seenAtMs: number): (node: string) => number {
   const { guests, unseenSince } = state.faults ?? {}
-  const stops = guests?.pages.flatMap((page) => Object.values(page).flatMap(({ stop }) => stop ?? [])) ?? []
+  const faults = guests?.pages.flatMap((page) => Object.values(page)) ?? []
+  const pendingStops = faults.map(({ stop }) => stop).filter((stop) => stop !== undefined)
 
   return (node) => {
-    const earliestStopMs = Math.min(
-      (unseenSince?.[node] ?? seenAtMs) - listLagMs,
-      ...stops.filter((stop) => stop.node === node || stop.formerNode === node).map(({ notBeforeMs }) => notBeforeMs),
-    )
-    return Math.min(findReadUntil(state, node), Math.floor((earliestStopMs - slowShutdownMs) / 1000))
+    const guestsSeenAtMs = unseenSince?.[node] ?? seenAtMs
+    const stopsOnNode = pendingStops.filter((stop) => stop.node === node || stop.formerNode === node)
+    const earliestStopMs = Math.min(guestsSeenAtMs - listLagMs, ...stopsOnNode.map(({ notBeforeMs }) => notBeforeMs))
+    const earliestTaskSeconds = Math.floor((earliestStopMs - slowShutdownMs) / 1000)
+    return Math.min(findReadUntil(state, node), earliestTaskSeconds)
   }
 }
-
-/** Returns whether the task can leave its guest stopped. A successful migration can't, as it keeps the power state. */
-function mayLeaveGuestStopped(task: Task): boolean {
-  const isCompletedMigration = migrations.test(task.type) && task.endtime !== undefined && hasSucceeded(task)
-  return stoppingTasks.test(task.type) && !isCompletedMigration
-}
-
-const canStopGuests = ({ type }: Task): boolean => type === 'vzdump' || stoppingTasks.test(type)
 
 /**
  * Updates our memory of long-running tasks that can stop guests. Returns the same object if nothing changed.
@@ -95,16 +112,18 @@ const canStopGuests = ({ type }: Task): boolean => type === 'vzdump' || stopping
  * and assume that one which is no longer listed has just ended.
  */
 export function rememberLongTasks(previous: TasksByUpid, listedTasks: readonly Task[], nowMs: number): TasksByUpid {
-  const remembered = new Draft(previous)
+  const remembered = new CopyOnWriteRecord(previous)
   const listedUpids = new Set(listedTasks.map(({ upid }) => upid))
   for (const task of Object.values(previous)) {
-    if (getEndMs(task) < nowMs - slowShutdownMs) remembered.delete(task.upid)
-    // The spread comes last, so a task that we have already given an end time keeps it.
-    else if (!listedUpids.has(task.upid)) remembered.set(task.upid, { endtime: Math.floor(nowMs / 1000), ...task })
+    const isTooOld = getEndMs(task) < nowMs - slowShutdownMs
+    const hasJustEnded = isRunning(task) && !listedUpids.has(task.upid)
+    if (isTooOld) remembered.delete(task.upid)
+    else if (hasJustEnded) remembered.set(task.upid, { ...task, endtime: Math.floor(nowMs / 1000) })
   }
 
-  for (const task of listedTasks.filter(canStopGuests)) {
-    if (task.endtime === undefined) remembered.set(task.upid, task)
+  const stoppingOrBackup = listedTasks.filter((task) => isStopOrMove(task) || isBackup(task))
+  for (const task of stoppingOrBackup) {
+    if (isRunning(task)) remembered.set(task.upid, task)
     else remembered.delete(task.upid)
   }
   return remembered.value
@@ -119,7 +138,7 @@ export class StopReasons {
   readonly #listedByNode: ReadonlyMap<string, readonly RecentTask[]>
 
   constructor(listedTasks: readonly Task[], longTasks: TasksByUpid) {
-    const unlisted = Object.values(longTasks).filter(({ endtime }) => endtime !== undefined)
+    const unlisted = Object.values(longTasks).filter((task) => !isRunning(task))
     const tasks = [...listedTasks, ...unlisted]
     this.#listedByNode = Map.groupBy(listedTasks, ({ node }) => node)
     this.#byVmid = Map.groupBy(tasks, ({ id }) => id)
@@ -128,96 +147,124 @@ export class StopReasons {
 
   /** Decides whether the stop has an explanation. `sid` identifies the guest, as in `vm:100`. */
   judge(sid: string, stop: PendingStop): StopVerdict {
-    const { nodeDownAtMs } = stop
-    if (nodeDownAtMs === undefined) return this.#judgeByTasks(sid, stop)
+    if (stop.nodeDownAtMs === undefined) return this.#judgeByTasks(sid, stop)
 
     // The node was down recently. That explains the stop, unless the guest has been started since.
-    const starts = this.#byVmid.get(sid.split(':')[1]!)?.filter(isSuccessfulStart) ?? []
-    const startedAtMs = Math.max(
-      stop.startedAtMs - startToleranceMs,
-      ...starts.map(({ starttime }) => starttime * 1000),
-    )
-    if (startedAtMs <= nodeDownAtMs) return 'explained'
+    const starts = this.#listGuestTasks(sid).filter(isSuccessfulStart)
+    const startTimesMs = starts.map(({ starttime }) => starttime * 1000)
+    const startedAtMs = Math.max(stop.startedAtMs - startToleranceMs, ...startTimesMs)
+    if (startedAtMs <= stop.nodeDownAtMs) return 'explained'
 
-    // The guest has had a new process since the outage, so ignore the tasks from when the node went down.
+    // The guest has had a new process since then, so ignore the tasks from when the node went down.
     return this.#judgeByTasks(sid, { ...stop, notBeforeMs: Math.max(stop.notBeforeMs, startedAtMs) })
   }
 
   /** Returns whether a later task has started or stopped a guest whose start had failed. */
   isSuperseded(sid: string): boolean {
-    const tasks = this.#byVmid.get(sid.split(':')[1]!) ?? []
+    const tasks = this.#listGuestTasks(sid)
     return tasks.some(isFailedStart) && findFailedStarts(tasks).size === 0
   }
 
-  /**
-   * Looks for an explanation among the guest's own tasks, then backups. If there is none, checks
-   * whether the list is complete enough for us to be sure.
-   */
   #judgeByTasks(sid: string, stop: PendingStop): StopVerdict {
-    const [guestType, vmid = ''] = sid.split(':')
-    const guestTasks = this.#byVmid.get(vmid) ?? []
-    if (guestTasks.some((task) => hasStoppedGuest(task, guestTasks, stop))) return 'explained'
-
+    const guest = new StoppedGuest(sid, stop, this.#listGuestTasks(sid))
     // Check both nodes, since a guest that was moved right after its backup first shows as stopped on the new one.
-    const nodes = [stop.node, stop.formerNode ?? stop.node]
-    const backups = nodes
-      .flatMap((node) => this.#byNode.get(node) ?? [])
-      .filter(({ type, id }) => type === 'vzdump' && (id === '' || id === vmid))
-    const isStartedByTask = guestTasks.some((task) => hasStartedGuest(task, guestTasks, stop))
-    const mayBeBackupProcess = guestType === 'vm' && !isStartedByTask
-    if (mayBeBackupProcess && backups.some((backup) => hasStartedProcess(backup, stop))) return 'explained'
-    // Wait for a running backup of this guest. It releases its lock before it cleans up and restarts the guest.
-    if (backups.some(({ id, endtime }) => id === vmid && endtime === undefined)) return 'pending'
+    const nodes = stop.formerNode === undefined ? [stop.node] : [stop.node, stop.formerNode]
+    const backups = nodes.flatMap((node) => this.#byNode.get(node) ?? []).filter(isBackup)
 
-    // No task explains the stop, but one that we haven't been able to read might.
-    if (nodes.some((node) => mayLackTasks(this.#listedByNode.get(node) ?? [], stop))) return 'pending'
+    const isExplainedByTask = guest.wasStoppedByTask() || guest.ranOnlyForBackup(backups)
+    if (isExplainedByTask) return 'explained'
 
-    // A guest that has moved without a migration was already off. For example, an admin has moved its configuration.
-    const hasMovedUnseen = stop.formerNode !== undefined && !guestTasks.some(({ type }) => migrations.test(type))
-    return hasMovedUnseen && !isStartedByTask && !stop.isCovered ? 'explained' : 'unexplained'
+    const isTooEarly = guest.isBeingBackedUp(backups) || nodes.some((node) => this.#mayLackTasks(node, stop))
+    if (isTooEarly) return 'pending'
+
+    // This rests on the absence of tasks, so it can only be decided now that we know that none are missing.
+    return guest.wasMovedWhileOff() ? 'explained' : 'unexplained'
+  }
+
+  #listGuestTasks(sid: string): readonly Task[] {
+    return this.#byVmid.get(getVmid(sid)) ?? []
+  }
+
+  /** Returns whether tasks from the time of the stop may have dropped out of a node's list before we read them. */
+  #mayLackTasks(node: string, { notBeforeMs }: PendingStop): boolean {
+    const tasks = this.#listedByNode.get(node) ?? []
+    // Look at end times. An early start time proves nothing, because a long task stays listed due to its late end.
+    const reachesBack = tasks.some((task) => getEndMs(task) <= notBeforeMs)
+    return tasks.some(({ followsGap }) => followsGap) && !reachesBack
   }
 }
 
-/** Returns the end time in milliseconds, or infinity for a task that is still running. */
-const getEndMs = ({ endtime }: Task): number => (endtime === undefined ? Number.POSITIVE_INFINITY : endtime * 1000)
+/** Returns `100` for `vm:100`, which is how a task identifies its guest. */
+const getVmid = (sid: string): string => sid.slice(sid.indexOf(':') + 1)
 
-/** Returns whether the task explains the stop. It doesn't if the guest was started again afterwards. */
-function hasStoppedGuest(task: Task, guestTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
-  if (!mayLeaveGuestStopped(task)) return false
-  if (task.endtime === undefined) return true
+/** A guest that has stopped, with the tasks that could explain it. Each public method checks one explanation. */
+class StoppedGuest {
+  readonly #vmid: string
+  readonly #isVm: boolean
+  readonly #stop: PendingStop
+  readonly #tasks: readonly Task[]
 
-  if (guestTasks.some((other) => isSuccessfulStart(other) && isStartAfter(other, task))) return false
+  constructor(sid: string, stop: PendingStop, guestTasks: readonly Task[]) {
+    this.#vmid = getVmid(sid)
+    this.#isVm = sid.startsWith('vm:')
+    this.#stop = stop
+    this.#tasks = guestTasks
+  }
 
-  const isTimedOutShutdown = task.type.endsWith('shutdown') && !hasSucceeded(task)
-  return getEndMs(task) >= notBeforeMs - (isTimedOutShutdown ? slowShutdownMs : staleListMs)
-}
+  /** Returns whether one of the guest's own tasks has stopped it, or is doing so now. */
+  wasStoppedByTask(): boolean {
+    return this.#tasks.filter(mayLeaveGuestStopped).some((task) => isRunning(task) || this.#hasCausedStop(task))
+  }
 
-/** Returns whether `start` came after `stop`. If they began in the same second, the end times decide. */
-function isStartAfter(start: Task, stop: Task): boolean {
-  if (start.starttime !== stop.starttime) return start.starttime > stop.starttime
-  return getEndMs(start) > getEndMs(stop)
-}
+  /**
+   * Returns whether the stopped process may have been a backup's own. To back up a VM that is off, vzdump starts a
+   * paused process and ends it afterwards, and neither step has its own task.
+   */
+  ranOnlyForBackup(backups: readonly Task[]): boolean {
+    if (!this.#isVm || this.#wasStartedByTask()) return false
 
-/** Returns whether this task started the process that has now stopped. */
-function hasStartedGuest(task: Task, guestTasks: readonly Task[], { node, startedAtMs }: PendingStop): boolean {
-  if (!isSuccessfulStart(task) || task.node !== node || getEndMs(task) < startedAtMs - startToleranceMs) return false
-  return guestTasks.every((other) => !mayLeaveGuestStopped(other) || isStartAfter(task, other))
-}
+    const { startedAtMs, notBeforeMs } = this.#stop
+    return backups.some((backup) => {
+      // A backup of several guests has no ID.
+      const mayIncludeGuest = backup.id === '' || backup.id === this.#vmid
+      const isStartDuringBackup = startedAtMs >= backup.starttime * 1000 - startToleranceMs
+      return mayIncludeGuest && isStartDuringBackup && getEndMs(backup) >= notBeforeMs
+    })
+  }
 
-/**
- * Returns whether the stopped process may have been the backup's own. To back up a VM that is off, vzdump starts a
- * paused process and ends it afterwards, and neither step has its own task.
- */
-function hasStartedProcess(backup: Task, { startedAtMs, notBeforeMs }: PendingStop): boolean {
-  const isStartDuringBackup = startedAtMs >= backup.starttime * 1000 - startToleranceMs
-  return isStartDuringBackup && getEndMs(backup) >= notBeforeMs
-}
+  /** Returns whether a backup of this guest is running. It releases its lock before it restarts the guest. */
+  isBeingBackedUp(backups: readonly Task[]): boolean {
+    return backups.some((backup) => backup.id === this.#vmid && isRunning(backup))
+  }
 
-/** Returns whether tasks from the time of the stop may have dropped out of a node's list before we could read them. */
-function mayLackTasks(nodeTasks: readonly RecentTask[], { notBeforeMs }: PendingStop): boolean {
-  // Look at end times. An early start time proves nothing, because a long task stays listed due to its late end.
-  const reachesBack = nodeTasks.some((task) => getEndMs(task) <= notBeforeMs)
-  return nodeTasks.some(({ followsGap }) => followsGap) && !reachesBack
+  /**
+   * Returns whether the guest has moved without a migration, which means that it was already off. For example, an admin
+   * has moved its configuration.
+   */
+  wasMovedWhileOff(): boolean {
+    const hasMoved = this.#stop.formerNode !== undefined
+    return hasMoved && !this.#tasks.some(isMigration) && !this.#wasStartedByTask() && !this.#stop.isCovered
+  }
+
+  /** Returns whether a finished task is recent enough to explain the stop, and the guest wasn't started after it. */
+  #hasCausedStop(task: Task): boolean {
+    const wasStartedAgain = this.#tasks.some((other) => isSuccessfulStart(other) && isStartAfter(other, task))
+    if (wasStartedAgain) return false
+
+    const isTimedOutShutdown = task.type.endsWith('shutdown') && !hasSucceeded(task)
+    const maxDelayMs = isTimedOutShutdown ? slowShutdownMs : staleListMs
+    return getEndMs(task) >= this.#stop.notBeforeMs - maxDelayMs
+  }
+
+  /** Returns whether a task started the process that has now stopped. */
+  #wasStartedByTask(): boolean {
+    const { node, startedAtMs } = this.#stop
+    const stops = this.#tasks.filter(mayLeaveGuestStopped)
+    return this.#tasks.filter(isSuccessfulStart).some((start) => {
+      const matchesProcess = start.node === node && getEndMs(start) >= startedAtMs - startToleranceMs
+      return matchesProcess && stops.every((stop) => isStartAfter(start, stop))
+    })
+  }
 }
 
 /**
@@ -233,7 +280,7 @@ interface HaFacts {
   service: ServiceState | undefined
   /** Returns `undefined` if this poll couldn't read the HA status. */
   readVerdict(): HaVerdict | undefined
-  /** The guest was still running at this time, on the watcher's `watchedMs` clock. */
+  /** The guest was still running at this time, on the same clock as `service.since`. */
   ranAtMs: number
 }
 

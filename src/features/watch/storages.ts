@@ -13,7 +13,7 @@ import { getStorageKey, judgeStorage } from '../../cluster/storage/lost-storages
 import { isCephType } from '../../cluster/storage/storage-types.ts'
 import { measureSinceBoot } from './boots.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
-import { Draft } from './copy-on-write.ts'
+import { CopyOnWriteRecord } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot, ListedStorage, StorageVerdict } from './snapshot.ts'
 import type { WatchedStorage, WatchState } from './state.ts'
@@ -34,7 +34,7 @@ export function compareStorages(
   snapshot: ClusterSnapshot,
   collector: EventCollector,
 ): Readonly<Record<string, WatchedStorage>> {
-  const storages = new Draft(before.storages)
+  const storages = new CopyOnWriteRecord(before.storages)
   // First apply the results of asking the nodes directly. Then compare the cluster-wide list, if this poll has one.
   for (const verdict of snapshot.storageVerdicts ?? []) {
     const name = getStorageKey(verdict)

@@ -15,14 +15,14 @@ import type { Task } from '../../proxmox/port.ts'
 import type { BackupResult } from './backup-results.ts'
 import { findBusyGuests, hasFailedOnBusyGuest } from './busy-guests.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
-import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
+import { CopyOnWriteRecord, CopyOnWriteTable, emptyTable } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { findLateBoots } from './open-starts.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import { getTaskError, type StartErrors } from './start-errors.ts'
 import type { KnownGuest, ReplicationState, ServiceState, WatchedTasks, WatchState } from './state.ts'
 
-type ServiceLookup = Pick<TableDraft<ServiceState>, 'get'>
+type ServiceLookup = Pick<CopyOnWriteTable<ServiceState>, 'get'>
 
 /** The task types that HA runs for guests. It runs them as `root@pam` without an API token. */
 const haTasks = /^((qm|vz)(start|shutdown|stop)|qmigrate|vzmigrate)$/
@@ -64,10 +64,10 @@ export function compareTasks(
   collector: EventCollector,
 ): WatchedTasks {
   const old = before.tasks
-  const handled = new Draft(old.handled)
-  const failing = new Draft(old.failing)
+  const handled = new CopyOnWriteRecord(old.handled)
+  const failing = new CopyOnWriteRecord(old.failing)
   // `failing` has each guest's last failure per task type, keyed like `vm:100 qmstart`, until a success clears it.
-  const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
+  const inventory = new CopyOnWriteTable<KnownGuest>(before.inventory ?? emptyTable)
   const context = { failing, inventory, services, collector, startErrors, isCephUnavailable: isCephUnavailable(before) }
 
   // Treat a VM that is working despite its failed start task as a success.
@@ -124,7 +124,7 @@ const wasSeenBefore = ({ isUnlisted, endtime = 0, node }: RecentTask, state: Wat
 
 /** Advances each node's `readUntil`, except past a gap of unread tasks. Returns the same object if nothing changed. */
 function advanceReadUntil({ readUntil }: WatchedTasks, tasks: readonly RecentTask[]): Readonly<Record<string, number>> {
-  const next = new Draft(readUntil ?? {})
+  const next = new CopyOnWriteRecord(readUntil ?? {})
   for (const { node, endtime = 0, followsGap } of tasks) {
     const isHeldBack = followsGap && readUntil !== undefined
     if (!isHeldBack && endtime > (next.get(node) ?? 0)) next.set(node, endtime)
@@ -135,8 +135,8 @@ function advanceReadUntil({ readUntil }: WatchedTasks, tasks: readonly RecentTas
 interface Context {
   isCephUnavailable: boolean
   startErrors: StartErrors | undefined
-  failing: Draft<WatchedTasks['failing'][string]>
-  inventory: TableDraft<KnownGuest>
+  failing: CopyOnWriteRecord<WatchedTasks['failing'][string]>
+  inventory: CopyOnWriteTable<KnownGuest>
   services: ServiceLookup
   collector: EventCollector
 }
@@ -226,7 +226,7 @@ const findHaGuest = ({ id }: Task, services: ServiceLookup): string | undefined 
  * Forgets a handled task once its node lists other tasks but not this one, as a node only lists its newest 25 or so. We
  * keep it while the node is offline or has unread tasks, because its list or history may still return it.
  */
-function forgetUnlisted(handled: Draft<string>, tasks: readonly RecentTask[]): void {
+function forgetUnlisted(handled: CopyOnWriteRecord<string>, tasks: readonly RecentTask[]): void {
   const listed = new Set(tasks.map(({ upid }) => upid))
   const nodes = new Set(tasks.filter(({ followsGap }) => !followsGap).map(({ node }) => node))
   const nodeByUpid = handled.value
@@ -248,7 +248,7 @@ export function compareReplication(
   { replication }: ClusterSnapshot,
   collector: EventCollector,
 ): Readonly<Record<string, ReplicationState>> {
-  const jobs = new Draft(before.replication)
+  const jobs = new CopyOnWriteRecord(before.replication)
   if (!replication) return jobs.value
 
   for (const { id, guest, failCount, error, isDisabled } of replication.jobs) {

@@ -11,7 +11,7 @@ import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
-import type { NameSample, UnwatchedPeriod } from './unwatched.ts'
+import type { MonitoringGap, NameSample } from './monitoring-gap.ts'
 
 const en = {
   title: 'Quorum was not watching cluster {cluster} for {duration}',
@@ -47,7 +47,7 @@ const texts = defineTexts({
 })
 
 /** Returns one sentence for the period, followed by one for each kind of restart. */
-export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod, locale: Locale): string[] {
+export function describeUnwatched({ fromMs, untilMs, restarts }: MonitoringGap, locale: Locale): string[] {
   const strings = texts[locale.language]
   const sentences = [
     interpolate(strings.period, { from: timestampMarkup(fromMs, locale), until: timestampMarkup(untilMs, locale) }),
@@ -79,7 +79,7 @@ export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod
 
 /** Builds the chat message. `shutdownAtMs` is set if a shutdown by Quorum explains the period or its restarts. */
 export function unwatchedCard(
-  period: UnwatchedPeriod,
+  period: MonitoringGap,
   { cluster, shutdownAtMs }: { cluster: string; shutdownAtMs?: number | undefined },
   locale: Locale,
 ): Message {

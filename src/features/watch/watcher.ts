@@ -14,13 +14,13 @@
 import { pause } from '../../core/pause.ts'
 import type { Supervise } from '../../engine/loops/loops.ts'
 import type { Comparison } from './compare.ts'
-import type { EventLog, Lease, StoredState } from './event-log.ts'
+import type { EventLog, Lease, Poll, StoredState } from './event-log.ts'
 import { listTemplateVmids } from './inventory.ts'
+import type { MonitoringGap } from './monitoring-gap.ts'
 import { type Clock, PollClock } from './poll-clock.ts'
 import type { ClusterSnapshot, PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 import { listStaleStorages } from './storages.ts'
-import type { UnwatchedPeriod } from './unwatched.ts'
 
 interface WatcherOptions {
   log: EventLog<WatchState>
@@ -28,10 +28,12 @@ interface WatcherOptions {
   holder: string
   pollMs: number
   clock: Clock
+  /** Takes a snapshot of the cluster. See cluster-poller.ts. */
   poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
+  /** Finds the events between the stored state and the snapshot. See compare.ts. */
   compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
   /** Reports a long period in which no watcher ran. Omitted in the lab, whose cluster pauses in the meantime. */
-  onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
+  onMonitoringGap?: ((gap: MonitoringGap) => Promise<void>) | undefined
   /** Called to log that the state in Redis has an invalid signature. The watcher continues with a fresh state. */
   onForged(): void
 }
@@ -42,10 +44,10 @@ const leaseMs = 10_000
 const leaseRetryMs = leaseMs / 3
 /** The minimum time between polls, however many webhooks wake the watcher. */
 const minPollIntervalMs = 1_000
-/** How late a poll may begin before the time counts as unwatched. Events are this imprecise anyway. */
-const unwatchedAfterMs = 3_000
-/** How long such a gap must be before we report it. A restart or takeover is shorter and not worth a message. */
-const reportedAfterMs = 3 * 60_000
+/** How late a poll may begin before that counts as a gap in monitoring. Events are this imprecise anyway. */
+const toleratedDelayMs = 3_000
+/** How long a gap must be before we report it. A restart or takeover is shorter and not worth a message. */
+const minReportedGapMs = 3 * 60_000
 
 /** The data that this process caches from Redis for as long as it holds the same lease. */
 interface Session {
@@ -53,8 +55,10 @@ interface Session {
   stored: StoredState<WatchState>
   templateVmids: readonly number[]
   /** How long the last stored poll waited for the cluster. */
-  lastPollMs?: number
+  lastPollDurationMs: number
 }
+
+type RoundResult = 'polled' | 'standby'
 
 export class Watcher {
   readonly #options: WatcherOptions
@@ -96,27 +100,37 @@ export class Watcher {
       // sleep.
       this.#wake = new AbortController()
       const startedAt = clock.steady()
-      let intervalMs = pollMs
-      // `supervise` never rejects, so the loop continues if a round throws, such as when Redis is down.
-      await supervise(async () => {
-        if ((await this.pollOnce()) === 'standby') intervalMs = leaseRetryMs
-      })
+      const result = await this.#pollSupervised(supervise)
 
-      const remainingMs = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))
-      // Sleep until the next poll is due or a webhook wakes us, then wait out the rest of the minimum interval.
-      await pause(remainingMs(intervalMs), this.#wake.signal)
-      await pause(remainingMs(Math.min(minPollIntervalMs, pollMs)), this.#stop.signal)
+      // Sleep until the next round is due or a webhook wakes us, then wait out the rest of the minimum interval.
+      const intervalMs = result === 'standby' ? leaseRetryMs : pollMs
+      await this.#sleepUntil(startedAt + intervalMs, this.#wake.signal)
+      await this.#sleepUntil(startedAt + Math.min(minPollIntervalMs, pollMs), this.#stop.signal)
     }
     unsubscribe()
   }
 
+  /** Runs one round and never throws. `supervise` records an error, such as when Redis is down. */
+  async #pollSupervised(supervise: Supervise): Promise<RoundResult | 'failed'> {
+    let result: RoundResult | 'failed' = 'failed'
+    await supervise(async () => {
+      result = await this.pollOnce()
+    })
+    return result
+  }
+
+  /** Sleeps until a time on the monotonic clock, or until the signal aborts. */
+  async #sleepUntil(steadyAt: number, signal: AbortSignal): Promise<void> {
+    await pause(Math.max(0, steadyAt - this.#options.clock.steady()), signal)
+  }
+
   /** Runs one round. Returns `standby` without polling if another process holds the lease. */
-  async pollOnce(): Promise<'polled' | 'standby'> {
+  async pollOnce(): Promise<RoundResult> {
     const { log, holder } = this.#options
     const lease = await log.acquireLease(holder, leaseMs)
     if (!lease) {
       this.#session = undefined
-      // Track the holder's polls, so that if we take over we know how long the cluster has gone unwatched.
+      // Track the holder's polls, so that if we take over we know how long ago the last one was.
       this.#pollClock.trackStoredPoll(await log.lastPolledAt())
       return 'standby'
     }
@@ -128,8 +142,9 @@ export class Watcher {
     // because Redis rejects our writes once the lease is lost.
     const renewal = setInterval(() => void log.acquireLease(holder, leaseMs).catch(() => {}), leaseRetryMs)
     try {
+      const result = await this.#pollAndStore(this.#session)
       // A conflict means that Redis has a newer state or another holder, so make the next round reload the state.
-      if ((await this.#pollAndStore(this.#session)) === 'conflict') this.#session = undefined
+      if (result === 'conflict') this.#session = undefined
       return 'polled'
     } finally {
       clearInterval(renewal)
@@ -141,57 +156,80 @@ export class Watcher {
     const [stored, lastPoll] = await Promise.all([log.loadState(), log.lastPoll()])
     if (stored.isForged) onForged()
 
-    // Resume the total time watched, on which timeouts are based. The last poll's total can be newer than the state's,
-    // because a poll without changes doesn't store the state.
-    const watchedMs = stored.state ? Math.max(stored.state.watchedMs, lastPoll?.watchedMs ?? 0) : 0
-    this.#pollClock.trackStoredPoll(lastPoll?.at)
-    this.#pollClock.resume(watchedMs, pollMs)
-    return { lease, stored, templateVmids: lastPoll?.templateVmids ?? [] }
+    this.#pollClock.takeOver(stored.state, lastPoll, pollMs)
+    return { lease, stored, templateVmids: lastPoll?.templateVmids ?? [], lastPollDurationMs: 0 }
   }
 
   async #pollAndStore(session: Session): Promise<'stored' | 'conflict'> {
-    const { log, poll, compare, clock, pollMs, onUnwatched } = this.#options
-    const { stored, lease } = session
-    const steadyAt = clock.steady()
-    const time = this.#pollClock.measure(steadyAt)
-    const { at, watchedMs, gapMs } = time
-    // After a gap, tell `compare` to set `state.unwatched` and look for anything that restarted in the meantime. We
-    // were watching while the last poll waited for slow nodes, so don't count that time.
-    const idleMs = gapMs - (session.lastPollMs ?? 0)
-    if (onUnwatched && idleMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
+    const { log, poll, compare, clock } = this.#options
+    const { state: previousState, lastCursor } = session.stored
 
-    const snapshot = await poll(stored.state, time)
-    const pollDurationMs = clock.steady() - steadyAt
-    const { state, events, view } = compare(stored.state, snapshot, stored.lastCursor)
+    const startedAt = clock.steady()
+    const time = this.#measurePollTime(session, startedAt)
+    const snapshot = await poll(previousState, time)
+    const durationMs = clock.steady() - startedAt
+    const comparison = compare(previousState, snapshot, lastCursor)
 
     // Share the snapshot with any running drill, so that the drill doesn't have to send the same requests.
     await log.shareSnapshotIfWanted(snapshot)
-    // Report the gap before `append`, so that a crash repeats the report instead of losing it.
-    const { unwatched } = state
-    const isLongGap = unwatched !== undefined && unwatched.untilMs - unwatched.fromMs > pollMs + reportedAfterMs
-    if (isLongGap && unwatched !== stored.state?.unwatched) await onUnwatched?.(unwatched)
+    // Report a gap before storing the state, so that a crash repeats the report instead of losing it.
+    await this.#reportLongGap(previousState, comparison.state)
+    if ((await this.#storeChanges(session, comparison, time)) === 'conflict') return 'conflict'
 
-    // Skip writing the large state if nothing changed, in which case `compare` returns the same object.
-    if (state !== stored.state || events.length > 0) {
-      const datedEvents = events.map((event) => ({ ...event, seenAt: at }))
-      const appended = await log.append(lease, stored, state, datedEvents)
-      if (appended === 'conflict') return 'conflict'
-      session.stored = appended
-    }
-
-    // Record these for commands, because Proxmox may list a lost storage as available, and a failed node's template as
-    // a regular guest.
-    const lostStorages = listStaleStorages(state)
-    const templateVmids = listTemplateVmids(snapshot, session.templateVmids)
-    session.templateVmids = templateVmids
     // Record every poll, even without changes. Otherwise open incidents would assume the watcher has stopped and go
     // stale.
-    const result = await log.recordPoll(lease, { at, watchedMs, view, lostStorages, templateVmids })
-    // Only count the poll if it was stored. Otherwise nobody learned anything from it, so its time counts as unwatched.
-    if (result !== 'stored') return result
+    session.templateVmids = listTemplateVmids(snapshot, session.templateVmids)
+    const summary = summarizePoll(time, comparison, session.templateVmids)
+    if ((await log.recordPoll(session.lease, summary)) === 'conflict') return 'conflict'
 
-    this.#pollClock.recordOwnPoll(at, steadyAt)
-    session.lastPollMs = pollDurationMs
-    return result
+    // Only count the poll now that it is stored. Otherwise nobody learned anything from it, so its time is a gap.
+    this.#pollClock.recordOwnPoll(time.at, startedAt)
+    session.lastPollDurationMs = durationMs
+    return 'stored'
   }
+
+  /** Returns the timestamps of a poll. After a gap, they tell `compare` to look for what restarted in the meantime. */
+  #measurePollTime(session: Session, startedAt: number): PollTime {
+    const { pollMs, onMonitoringGap } = this.#options
+    const time = this.#pollClock.measure(startedAt)
+    if (!onMonitoringGap) return time
+
+    // We were monitoring the cluster while the last poll waited for slow nodes, so don't count that time.
+    const idleMs = time.gapMs - session.lastPollDurationMs
+    return idleMs > pollMs + toleratedDelayMs ? { ...time, followsMonitoringGap: true } : time
+  }
+
+  /** Reports the latest gap in monitoring if it is long, and if this poll has found it or learned more about it. */
+  async #reportLongGap(previousState: WatchState | undefined, state: WatchState): Promise<void> {
+    const { pollMs, onMonitoringGap } = this.#options
+    const gap = state.unwatched
+    if (gap === undefined || gap === previousState?.unwatched) return
+
+    if (gap.untilMs - gap.fromMs > pollMs + minReportedGapMs) await onMonitoringGap?.(gap)
+  }
+
+  /** Stores the new state together with its events. */
+  async #storeChanges(
+    session: Session,
+    { state, events }: Comparison,
+    time: PollTime,
+  ): Promise<'stored' | 'unchanged' | 'conflict'> {
+    // Skip writing the large state if nothing changed, in which case `compare` returns the same object.
+    if (state === session.stored.state && events.length === 0) return 'unchanged'
+
+    const datedEvents = events.map((event) => ({ ...event, seenAt: time.at }))
+    const appended = await this.#options.log.append(session.lease, session.stored, state, datedEvents)
+    if (appended === 'conflict') return 'conflict'
+
+    session.stored = appended
+    return 'stored'
+  }
+}
+
+/**
+ * Returns what other processes need to know about a poll. Commands need the storages and templates, because Proxmox may
+ * list a lost storage as available, and a failed node's template as a regular guest.
+ */
+function summarizePoll(time: PollTime, { state, view }: Comparison, templateVmids: readonly number[]): Poll {
+  return { at: time.at, watchedMs: time.watchedMs, view, lostStorages: listStaleStorages(state), templateVmids }
 }

@@ -1,7 +1,7 @@
 /** Which nodes a poll asks, and whose answer it believes when they disagree. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import { ClusterPoller, compareWitnesses } from '../../../src/features/watch/cluster-poller.ts'
+import { ClusterPoller, compareSnapshotsOfTwoNodes } from '../../../src/features/watch/cluster-poller.ts'
 import { answeredBy } from '../../../src/features/watch/snapshot.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../../src/proxmox/errors/errors.ts'
@@ -25,7 +25,7 @@ test.each([
   ['standalone', 'standalone', 'second-has-quorum'],
 ] as const)('of a node that is %s and a second that is %s: %s', (first, second, expected) => {
   const state = { ...newState(0, 0, 0), clusterName: 'lab' }
-  expect(compareWitnesses(answers[first], answers[second], state)).toBe(expected)
+  expect(compareSnapshotsOfTwoNodes(answers[first], answers[second], state)).toBe(expected)
 })
 
 /**
@@ -77,24 +77,32 @@ function openPoller(sights: Sight[], findError: (call: string, node: string) => 
   return { poll, requests, listAsked, errors }
 }
 
-test.each<[string, Sight[], { asked: string; believed: string | undefined; witnesses?: string }]>([
+test.each<[string, Sight[], { asked: string; believed: string | undefined; confirmingNodes?: string }]>([
   ['one of three nodes is lost', ['12', '12', 'off'], { asked: '1', believed: '1' }],
   ['two of five nodes are lost', ['123', '123', '123', 'off', 'off'], { asked: '1', believed: '1' }],
-  ['half of the nodes are lost', ['12!', '12!', 'off', 'off'], { asked: '12', believed: '2', witnesses: '12' }],
-  ['the second node lacks quorum', ['12!', '2', 'off', 'off'], { asked: '12', believed: '1', witnesses: '12' }],
-  ['the first node is cut off', ['1', '23', '23'], { asked: '12', believed: '2', witnesses: '12' }],
-  ['only one node answers', ['1', 'off', 'off'], { asked: '11', believed: '1', witnesses: '1' }],
-  ['the first node has left', ['alone', '23', '23'], { asked: '12', believed: '2', witnesses: '2' }],
-  ['the second node has left', ['1', 'alone', 'off'], { asked: '12', believed: '1', witnesses: '1' }],
-  ['no node sees another', ['1', '2', '3'], { asked: '12', believed: '2', witnesses: '12' }],
-  ['two of five are cut off', ['12', '12', '345', '345', '345'], { asked: '123', believed: '3', witnesses: '12' }],
-  ['the other half has a QDevice', ['12', '12', '34!', '34!'], { asked: '123', believed: '3', witnesses: '12' }],
-  ['three of five are off', ['12', '12', 'off', 'off', 'off'], { asked: '121', believed: '2', witnesses: '12' }],
-  ['a third node has left', ['12', '12', 'alone', 'off', 'off'], { asked: '123', believed: '2', witnesses: '12' }],
+  ['half of the nodes are lost', ['12!', '12!', 'off', 'off'], { asked: '12', believed: '2', confirmingNodes: '12' }],
+  ['the second node lacks quorum', ['12!', '2', 'off', 'off'], { asked: '12', believed: '1', confirmingNodes: '12' }],
+  ['the first node is cut off', ['1', '23', '23'], { asked: '12', believed: '2', confirmingNodes: '12' }],
+  ['only one node answers', ['1', 'off', 'off'], { asked: '11', believed: '1', confirmingNodes: '1' }],
+  ['the first node has left', ['alone', '23', '23'], { asked: '12', believed: '2', confirmingNodes: '2' }],
+  ['the second node has left', ['1', 'alone', 'off'], { asked: '12', believed: '1', confirmingNodes: '1' }],
+  ['no node sees another', ['1', '2', '3'], { asked: '12', believed: '2', confirmingNodes: '12' }],
+  [
+    'two of five are cut off',
+    ['12', '12', '345', '345', '345'],
+    { asked: '123', believed: '3', confirmingNodes: '12' },
+  ],
+  ['the other half has a QDevice', ['12', '12', '34!', '34!'], { asked: '123', believed: '3', confirmingNodes: '12' }],
+  ['three of five are off', ['12', '12', 'off', 'off', 'off'], { asked: '121', believed: '2', confirmingNodes: '12' }],
+  [
+    'a third node has left',
+    ['12', '12', 'alone', 'off', 'off'],
+    { asked: '123', believed: '2', confirmingNodes: '12' },
+  ],
   [
     'three of seven are cut off, each by itself',
     ['1', '2', '3', '4567', '4567', '4567', '4567'],
-    { asked: '1234', believed: '4', witnesses: '12' },
+    { asked: '1234', believed: '4', confirmingNodes: '12' },
   ],
 ])('when %s', async (_, sights, expected) => {
   const { poll, listAsked } = openPoller(sights)
@@ -104,7 +112,7 @@ test.each<[string, Sight[], { asked: string; believed: string | undefined; witne
   expect({
     asked: toNumbers(listAsked('status')),
     believed: toNumbers([answeredBy(snapshot)]),
-    witnesses: toNumbers(snapshot.witnesses),
+    confirmingNodes: toNumbers(snapshot.confirmingNodes),
   }).toEqual(expected)
 })
 

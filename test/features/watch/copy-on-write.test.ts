@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { emptyTable, type PagedTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
+import { CopyOnWriteTable, emptyTable, type PagedTable } from '../../../src/features/watch/copy-on-write.ts'
 
 const rowsOf = (table: PagedTable<number>) =>
   Object.fromEntries(table.pages.flatMap((page) => Object.entries(page)).sort())
@@ -9,7 +9,7 @@ test('a table of thousands of rows changes as a map does, and the old one stays 
   let table: PagedTable<number> = emptyTable
   const rows = new Map<string, number>()
   for (let round = 0; round < 12; round++) {
-    const draft = new TableDraft(JSON.parse(JSON.stringify(table)) as PagedTable<number>)
+    const draft = new CopyOnWriteTable(JSON.parse(JSON.stringify(table)) as PagedTable<number>)
     const before = rowsOf(draft.value)
     const old = draft.value
     for (let i = 0; i < 100; i++) {
@@ -33,10 +33,10 @@ test('a table of thousands of rows changes as a map does, and the old one stays 
 })
 
 test('where nothing changes it stays the very same, and a change copies few rows', () => {
-  const draft = new TableDraft<number>(emptyTable)
+  const draft = new CopyOnWriteTable<number>(emptyTable)
   for (let i = 0; i < 1000; i++) draft.set(`vm:${i}`, i)
   const table = draft.value
-  const next = new TableDraft(table)
+  const next = new CopyOnWriteTable(table)
   next.set('vm:7', 7)
   next.delete('vm:none')
   expect(next.get('constructor')).toBeUndefined()

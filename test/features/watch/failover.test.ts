@@ -613,7 +613,7 @@ describe("the times of events are on Proxmox's clock", () => {
     const { poll } = watch()
     poll({ manager: { timestamp: t0 - 500 } })
     const manager = { timestamp: t0 - 490 }
-    expect(poll({ manager: { ...manager, quorate: false }, witnesses: ['pve1', 'pve3'] })).toMatchObject([
+    expect(poll({ manager: { ...manager, quorate: false }, confirmingNodes: ['pve1', 'pve3'] })).toMatchObject([
       { at: at(4) },
     ])
     expect(poll({ manager })).toMatchObject([{ kind: 'quorum.back', at: at(6) }])

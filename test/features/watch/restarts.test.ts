@@ -102,7 +102,7 @@ describe('after an hour without a watcher', () => {
     const guests = [row(1, 'pve1', 9000), row(2, 'pve2', 9000), row(3, 'pve1', 9000), row(4, 'pve1', 0)]
     watched.poll(listing([9000, 9000, 9000], guests), 5)
     watched.skip(3600)
-    watched.poll({ followsUnwatchedTime: true, gapMs: 3_602_000 })
+    watched.poll({ followsMonitoringGap: true, gapMs: 3_602_000 })
     return { ...watched, readRestarts: () => watched.readState()?.unwatched?.restarts }
   }
 
@@ -148,7 +148,7 @@ describe('after an hour without a watcher', () => {
 
   test('a second gap before the first is announced extends it', () => {
     const { poll, readState } = watchAfterGap()
-    poll({ followsUnwatchedTime: true })
+    poll({ followsMonitoringGap: true })
     expect(readState()?.unwatched).toMatchObject({ fromMs: (t0 + 10) * 1000, untilMs: (t0 + 3614) * 1000 })
   })
 

@@ -4,7 +4,7 @@
 import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'
-import { emptyTable, type PagedTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
+import { CopyOnWriteTable, emptyTable, type PagedTable } from '../../../src/features/watch/copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from '../../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 
@@ -109,7 +109,7 @@ function watch(polls: readonly Poll[]): Comparison[] {
 }
 
 function watchWithoutIndex(polls: readonly Poll[]): Comparison[] {
-  const indexed = vi.spyOn(TableDraft, 'indexed').mockImplementation((table) => new TableDraft(table))
+  const indexed = vi.spyOn(CopyOnWriteTable, 'indexed').mockImplementation((table) => new CopyOnWriteTable(table))
   try {
     const comparisons = watch(polls)
     expect(indexed).toHaveBeenCalled()
@@ -143,7 +143,7 @@ test('several drafts of one table do not see the changes of each other', async (
 
   const property = fc.property(fc.array(step, { minLength: 80, maxLength: 120 }), (steps) => {
     const open = (table: PagedTable<number>, rows: Iterable<[string, number]>) => ({
-      draft: TableDraft.indexed(table),
+      draft: CopyOnWriteTable.indexed(table),
       rows: new Map(rows),
     })
     const drafts = [open(emptyTable, [])]

@@ -1,6 +1,6 @@
 /** Feeds the watcher's comparison with answers that a test writes out, as differences from a healthy cluster. */
 import { compareSnapshot } from '../../../src/features/watch/compare.ts'
-import { type ClusterView, needsSecondWitness } from '../../../src/features/watch/freshness.ts'
+import { type ClusterView, needsConfirmation } from '../../../src/features/watch/freshness.ts'
 import type { ClusterSnapshot } from '../../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import type { ManagerStatus, Task } from '../../../src/proxmox/port.ts'
@@ -58,7 +58,7 @@ export function watch(guests = 1) {
     skip(gapSeconds: number): void {
       seconds += gapSeconds
     },
-    isDoubted: (answers: Answers) => needsSecondWitness(state, snapshot(answers)),
+    isDoubted: (answers: Answers) => needsConfirmation(state, snapshot(answers)),
     readView: () => view,
     readState: () => state,
   }

@@ -1,7 +1,7 @@
 /** What users are told about the nodes and guests that changed while no watcher was running. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { timestampsAsText } from '../../../src/core/time.ts'
-import type { UnwatchedPeriod } from '../../../src/features/watch/unwatched.ts'
+import type { MonitoringGap } from '../../../src/features/watch/monitoring-gap.ts'
 import { describeUnwatched } from '../../../src/features/watch/unwatched-card.ts'
 import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -18,7 +18,7 @@ describe('after an hour without a watcher', () => {
   const range = /some time between .+ UTC and .+ UTC/
 
   async function open() {
-    const periods: UnwatchedPeriod[] = []
+    const periods: MonitoringGap[] = []
     const sim = await startTestSim({ grant: 'administrator', port: 0, seed: 1, speed: 0 })
     const cluster = await WatchedCluster.watch(testRedis, sim, async (period) => void periods.push(period))
     await cluster.addVm(100, 'mail', 'pve2')

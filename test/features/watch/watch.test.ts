@@ -112,7 +112,7 @@ describe('wrong answers', () => {
     expect([...one.poll(cutOff), ...one.poll()]).toEqual([])
     const two = watch()
     two.poll({}, 3)
-    expect(kinds(two.poll({ ...cutOff, witnesses: ['pve1', 'pve2'] }))).toEqual(['quorum.lost'])
+    expect(kinds(two.poll({ ...cutOff, confirmingNodes: ['pve1', 'pve2'] }))).toEqual(['quorum.lost'])
     expect(two.poll(cutOff, 5)).toEqual([])
     expect(kinds(two.poll())).toEqual(['quorum.back'])
   })

@@ -40,7 +40,7 @@ function open() {
         return { ...time, ...host.answers }
       },
       compare: (state, snapshot, earlierEvents) => compareSnapshot('main', state, snapshot, earlierEvents),
-      onUnwatched: async ({ fromMs, untilMs }) => void durationsMs.push(untilMs - fromMs),
+      onMonitoringGap: async ({ fromMs, untilMs }) => void durationsMs.push(untilMs - fromMs),
       onForged,
       ...more,
     })
@@ -195,13 +195,13 @@ describe('what counts as an unwatched time', () => {
 
   test('each is reported once, and again if the report fails', async () => {
     const { start, pollAfter } = open()
-    const onUnwatched = vi.fn(async () => {}).mockRejectedValueOnce(new Error('Redis is down'))
-    const watcher = start('only', { onUnwatched })
+    const onMonitoringGap = vi.fn(async () => {}).mockRejectedValueOnce(new Error('Redis is down'))
+    const watcher = start('only', { onMonitoringGap })
     await pollAfter(0, watcher)
     await expect(pollAfter(hourMs, watcher)).rejects.toThrow('Redis is down')
     await pollAfter(2000, watcher)
     await pollAfter(2000, watcher)
-    expect(onUnwatched).toHaveBeenCalledTimes(2)
+    expect(onMonitoringGap).toHaveBeenCalledTimes(2)
   })
 
   test('a short one is not reported, but still makes the times uncertain, which a slow poll does not', async () => {
@@ -223,14 +223,14 @@ describe('what counts as an unwatched time', () => {
   })
 
   test('what is found after one is marked as possibly that old, except in a lab', async () => {
-    const markedSince = async (more: { onUnwatched?: undefined }) => {
+    const markedSince = async (more: { onMonitoringGap?: undefined }) => {
       const { start, pollAfter, log } = open()
       const watcher = start('only', more)
       await pollAfter(0, watcher)
       await pollAfter(hourMs, watcher, withOffline('pve2'))
       return (await log.read(0)).map(({ event }) => event.values?.unwatchedSinceMs)
     }
-    expect([await markedSince({}), await markedSince({ onUnwatched: undefined })]).toEqual([[beganMs], [undefined]])
+    expect([await markedSince({}), await markedSince({ onMonitoringGap: undefined })]).toEqual([[beganMs], [undefined]])
   })
 })
 

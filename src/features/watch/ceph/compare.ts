@@ -5,7 +5,7 @@
  * period causes no event. One that stays down causes `ceph.osd-down`, and later `ceph.osd-up`. We store when a problem
  * was first seen, so the grace period continues when another process takes over.
  */
-import { Draft } from '../copy-on-write.ts'
+import { CopyOnWriteRecord } from '../copy-on-write.ts'
 import type { EventCollector } from '../event-collector.ts'
 import type { WatchState } from '../state.ts'
 import { type CephProblemKind, endKinds, findProblems, milderKinds } from './findings.ts'
@@ -28,7 +28,7 @@ export function compareCeph(
   snapshot: CephSnapshot,
   collector: EventCollector,
 ): Readonly<Record<string, CephProblemState>> {
-  const problems = new Draft(ceph)
+  const problems = new CopyOnWriteRecord(ceph)
   const lastReturnAtMs = Math.max(0, ...Object.values(nodes).map(({ onlineAt = 0 }) => onlineAt))
   const ended: CephProblemState[] = []
 

@@ -8,7 +8,7 @@
  */
 import { judgeGuest, type Silence } from '../../../core/evidence/guest-condition.ts'
 import { getCachedSid } from '../cached-sid.ts'
-import { Draft, emptyTable, TableDraft } from '../copy-on-write.ts'
+import { CopyOnWriteRecord, CopyOnWriteTable, emptyTable } from '../copy-on-write.ts'
 import type { EventCollector } from '../event-collector.ts'
 import type { ClusterSnapshot, ListedGuest } from '../snapshot.ts'
 import type { KnownGuest, SilenceState, SilentGuest, WatchedGuest, WatchState } from '../state.ts'
@@ -23,8 +23,8 @@ export interface SignalReport {
 }
 
 interface Context {
-  reported: Draft<SilentGuest>
-  faults: TableDraft<WatchedGuest>
+  reported: CopyOnWriteRecord<SilentGuest>
+  faults: CopyOnWriteTable<WatchedGuest>
   collector: EventCollector
 }
 
@@ -40,8 +40,8 @@ export function compareSilence(
 
   const before = state.silence ?? noSilence
   const verdicts = signals?.verdicts ?? {}
-  const reported = new Draft(before.guests)
-  const context: Context = { reported, faults: new TableDraft(state.faults.guests), collector }
+  const reported = new CopyOnWriteRecord(before.guests)
+  const context: Context = { reported, faults: new CopyOnWriteTable(state.faults.guests), collector }
 
   // Only look at the guests that have a verdict or were reported as silent.
   const sids = new Set([...Object.keys(before.guests), ...Object.keys(verdicts)])
@@ -54,7 +54,7 @@ export function compareSilence(
 
   for (const sid of sids.size > 0 ? findDeletedGuests(tasks) : []) {
     // Skip guests that still exist. The task list may have the deletion of an earlier guest with this VMID.
-    const isListed = new TableDraft<KnownGuest>(state.inventory ?? emptyTable).get(sid) !== undefined
+    const isListed = new CopyOnWriteTable<KnownGuest>(state.inventory ?? emptyTable).get(sid) !== undefined
     if (!isListed) reportEnd('guest.deleted', sid, context)
   }
 

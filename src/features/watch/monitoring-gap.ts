@@ -17,7 +17,7 @@ import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
 /** A period without polling. Fields ending in `Ms` are on Proxmox's clock. */
-export interface UnwatchedPeriod {
+export interface MonitoringGap {
   fromMs: number
   untilMs: number
   /** `ClusterSnapshot.watchedMs` at the end of the period. */
@@ -27,7 +27,7 @@ export interface UnwatchedPeriod {
 }
 
 /** A time in which a change may have happened unnoticed, in milliseconds on Proxmox's clock. */
-export interface WatchGap {
+export interface UncertainPeriod {
   fromMs: number
   /** When the first polls after the period had read the cluster. What they noticed may date back to `fromMs`. */
   untilMs: number
@@ -61,12 +61,12 @@ const catchUpMs = 12_000
 const maxNames = 12
 
 /** Returns the latest period, which is a new one if this snapshot is the first after a gap. */
-export function noteUnwatched(
-  previous: UnwatchedPeriod | undefined,
-  { gapMs, watchedMs, followsUnwatchedTime }: ClusterSnapshot,
+export function noteMonitoringGap(
+  previous: MonitoringGap | undefined,
+  { gapMs, watchedMs, followsMonitoringGap }: ClusterSnapshot,
   nowMs: number,
-): UnwatchedPeriod | undefined {
-  if (!followsUnwatchedTime) return previous
+): MonitoringGap | undefined {
+  if (!followsMonitoringGap) return previous
 
   // If the previous period hasn't been announced yet, merge the two so that one message covers both.
   const fromMs = previous?.restarts === 'pending' ? previous.fromMs : nowMs - gapMs
@@ -74,15 +74,15 @@ export function noteUnwatched(
 }
 
 /** Returns whether we have yet to read any uptimes after the period, so that `restarts` is `pending` or `unknown`. */
-export const awaitsFirstList = ({ restarts }: UnwatchedPeriod): boolean => typeof restarts === 'string'
+export const awaitsFirstList = ({ restarts }: MonitoringGap): boolean => typeof restarts === 'string'
 
 /** Adds the restarts that the snapshot reveals, reading each node once. Returns the same object if nothing is new. */
 export function findRestarts(
-  period: UnwatchedPeriod,
+  period: MonitoringGap,
   before: WatchState,
   { resources, watchedMs }: ClusterSnapshot,
   nowMs: number,
-): UnwatchedPeriod {
+): MonitoringGap {
   const restartsSoFar = typeof period.restarts === 'string' ? createEmptyRestarts(nowMs) : period.restarts
   const awaitsNodes = restartsSoFar.unreadNodes.length > 0 && nowMs - restartsSoFar.listedAtMs < lateNodesTimeoutMs
   if (!awaitsFirstList(period) && !awaitsNodes) return period
@@ -138,13 +138,13 @@ function addNames({ names, count }: NameSample, guests: readonly { name?: string
 }
 
 /** Returns whether the watcher has yet to read every part of the cluster after the period. */
-export function isCatchingUp(period: UnwatchedPeriod, { state }: ClusterView, watchedMs: number): boolean {
+export function isCatchingUp(period: MonitoringGap, { state }: ClusterView, watchedMs: number): boolean {
   // Without quorum, no list of guests is going to arrive.
   const awaitsList = state === 'fresh' && period.restarts === 'pending'
   return awaitsList || watchedMs - period.since < catchUpMs
 }
 
-export function toGap({ fromMs, untilMs, restarts }: UnwatchedPeriod): WatchGap {
+export function toUncertainPeriod({ fromMs, untilMs, restarts }: MonitoringGap): UncertainPeriod {
   // A list that is overdue can arrive hours later, but the polls in between have been watching the nodes.
   const listedAtMs = typeof restarts === 'string' ? Number.POSITIVE_INFINITY : restarts.listedAtMs
   return { fromMs, untilMs: Math.min(listedAtMs, untilMs + listOverdueAfterMs) }
@@ -154,10 +154,10 @@ export function toGap({ fromMs, untilMs, restarts }: UnwatchedPeriod): WatchGap 
  * Marks an event from the first polls after the period, because it may have happened at any time during the period.
  * Events from tasks aren't marked, since they have the task's exact time.
  */
-export function markIfUnwatched(event: ClusterEvent, period: UnwatchedPeriod | undefined): ClusterEvent {
+export function markIfFromGap(event: ClusterEvent, period: MonitoringGap | undefined): ClusterEvent {
   if (!period || event.upid !== undefined) return event
 
-  const { fromMs, untilMs } = toGap(period)
+  const { fromMs, untilMs } = toUncertainPeriod(period)
   // Every poll reads the nodes. The other parts of the cluster take turns, so their changes are noticed later.
   const isReadByEveryPoll = /^(node|quorum|cluster)\./.test(event.kind)
   const readAtMs = isReadByEveryPoll ? untilMs : Math.max(untilMs, period.untilMs + catchUpMs)
