@@ -17,7 +17,7 @@ import { findStoredRecovery } from './failovers.ts'
 import { activeFaultsOf, beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import { dependsOnGuest } from './faults/urgency.ts'
 import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
-import { isOutage } from './outage.ts'
+import { isClusterOutage } from './outage.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { appendToTimeline, msBetween } from './timeline.ts'
 
@@ -132,7 +132,9 @@ export function inheritAcknowledgement(
   if (kind !== 'node.lost' || since === undefined || incident.state !== 'open') return incident
 
   const coversLoss = ({ lastAt }: Incident): boolean => msBetween(since, lastAt) >= 0
-  const ack = others.find((other) => isOutage(other) && coversLoss(other) && hasValidAcknowledgement(other, now))?.ack
+  const ack = others.find(
+    (other) => isClusterOutage(other) && coversLoss(other) && hasValidAcknowledgement(other, now),
+  )?.ack
   if (!ack) return incident
 
   const until = new Date(Math.min(Date.parse(ack.until), now + bootLimitMs)).toISOString()

@@ -4,8 +4,8 @@
  *
  * For example, `node.lost` opens an incident and marks the node's guests as down, `guest.running` marks one of them as
  * running again, and `node.back` ends the problem. The incident is resolved when all its guests are seen running at the
- * same time. An event that needs no action and belongs to no incident becomes a "notice", which is shown in the chat
- * but doesn't alert anyone.
+ * same time. An event that needs no action and belongs to no incident starts an informational one, which is shown in
+ * the chat but doesn't alert anyone.
  *
  * `applyEvents` is pure: `IncidentUpdater` calls it and stores the result. It is safe to apply the same events again
  * after a crash, because an incident's ID is derived from its first event, and we skip any event that is already in a
@@ -13,29 +13,29 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
-import {
-  addGuests,
-  alignReportedDowntime,
-  guestsStillDown,
-  markDown,
-  markRunning,
-  type ObservedGuest,
-  updateGuest,
-} from './affected.ts'
+import { alignReportedDowntime, guestsStillDown, updateGuest } from './affected.ts'
 import { alertAgain, inheritAcknowledgement, mustAlert, reopen } from './alerts.ts'
-import { correctDowntime, markLost } from './cut-off.ts'
+import { correctDowntime } from './cut-off.ts'
+import { addProblemAndItsGuests, copyDowntimeStarts } from './downtime-start.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { endsFault } from './faults/guest-fault.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
-import { type Incident, isActive, isUnresolved, type Problem } from './incidents.ts'
+import { type Incident, isActive, isInformational, isUnresolved, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { beginsOutage, findHaObstacles, followsGuests, isOutage, updateNodeList, updateOutage } from './outage.ts'
-import type { ClusterReading } from './read-cluster.ts'
-import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
+import {
+  beginsClusterOutage,
+  findHaObstacles,
+  isNodeOrClusterFailure,
+  updateNodeList,
+  updateRespondingNodes,
+} from './outage.ts'
+import type { NodesAndGuests } from './read-cluster.ts'
+import { resolveIfOver } from './resolve-if-over.ts'
+import { type AppendOptions, appendToTimeline, later, maxOwnReplies } from './timeline.ts'
 
 /** What `applyEvents` needs besides the events, including whatever we could read of the cluster after them. */
-export interface EventContext extends Partial<ClusterReading> {
+export interface EventContext extends Partial<NodesAndGuests> {
   /** The current time in milliseconds, on the incident clock (which can run fast or be paused in the lab). */
   now: number
   severities: Severities
@@ -53,136 +53,16 @@ export function applyEvents(
   events: readonly ClusterEvent[],
   context: EventContext,
 ): Incident[] {
-  const incidents = new Map(before.map((incident) => [incident.id, incident]))
-  const countsByKind = new Map<string, number>()
-  for (const { kind } of events) countsByKind.set(kind, (countsByKind.get(kind) ?? 0) + 1)
+  const incidents = new IncidentSet(before, context)
+  const eventsByKind = Map.groupBy(events, ({ kind }) => kind)
 
   for (const event of events) {
     // Let a burst of similar events share one reply in the chat thread, so 50 recovered guests don't get 50 replies.
-    const sharesLine = countsByKind.get(event.kind)! > maxOwnLines
-    applyEvent(incidents, withSeverity(event, context.severities), { sharesLine }, context)
+    const similarEvents = eventsByKind.get(event.kind) ?? []
+    const sharesReply = similarEvents.length > maxOwnReplies
+    incidents.apply(withSeverity(event, context.severities), { sharesReply })
   }
-
-  // Incidents are immutable, so any object that isn't in `before` is new or changed. Increment its version, so that
-  // commits based on the old version fail.
-  const versions = new Map(before.map(({ id, version }) => [id, version]))
-  return [...incidents.values()]
-    .filter((incident) => !before.includes(incident))
-    .map((incident) => ({
-      ...labelMaintenance(incident, context.windows ?? [], context.now),
-      version: (versions.get(incident.id) ?? 0) + 1,
-    }))
-}
-
-/**
- * Where an event belongs:
- *
- * - `duplicate`: it has already been applied.
- * - `nothing-to-end`: it reports the end of a fault that no incident is tracking.
- * - `new-incident`: it starts a new incident.
- * - `timeline-only`: it is added to the timeline of `incident`, but has no other effect.
- * - `joins`, `reopens`: it is applied to `incident`, which `reopens` also opens again.
- */
-type Placement =
-  | { kind: 'duplicate' | 'nothing-to-end' | 'new-incident' }
-  | { kind: 'timeline-only' | 'joins' | 'reopens'; incident: Incident }
-
-function placeEvent(event: ClusterEvent, incidents: readonly Incident[]): Placement {
-  const isApplied = incidents.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
-  if (isApplied) return { kind: 'duplicate' }
-
-  // If an incident is already waiting for this guest to come back, as after the failure of its node, a failed start
-  // needs no second incident or alert.
-  if (event.cause === 'failed-start') {
-    const awaitsGuest = (open: Incident) => guestsStillDown(open).some(({ guest }) => guest === event.guest)
-    const incident = incidents.filter(isUnresolved).find(awaitsGuest)
-    if (incident) return { kind: 'timeline-only', incident }
-  }
-
-  const match = findIncidentFor(incidents, event)
-  if (match) return { kind: match.rule.reopens ? 'reopens' : 'joins', incident: match.incident }
-  // Ignore the news that a guest works again if its incident was resolved long ago, or if it never had one.
-  return { kind: endsFault(event) ? 'nothing-to-end' : 'new-incident' }
-}
-
-/** Applies one event, and updates the `incidents` map with every incident that the event creates or changes. */
-function applyEvent(
-  incidents: Map<string, Incident>,
-  event: ClusterEvent,
-  appendOptions: AppendOptions,
-  context: EventContext,
-) {
-  const { now, guests } = context
-  const { at } = event
-  const allIncidents = [...incidents.values()]
-  const placement = placeEvent(event, allIncidents)
-  if (placement.kind === 'duplicate' || placement.kind === 'nothing-to-end') return
-  if (placement.kind === 'timeline-only') {
-    incidents.set(placement.incident.id, appendToTimeline(placement.incident, { at, event }, appendOptions))
-    return
-  }
-
-  // Record the event in a new or existing incident, and update the guest that it is about.
-  const isExisting = placement.kind === 'joins' || placement.kind === 'reopens'
-  const before = isExisting ? placement.incident : createIncident(event, allIncidents, context)
-  let incident = addToTimeline(before, event, appendOptions)
-  if (placement.kind === 'reopens') incident = reopen(incident, now)
-  incident = alignReportedDowntime(updateGuest(incident, event, guests))
-
-  // Add the problem that the event begins, and decide whether to alert.
-  if (isUnresolved(incident) && event.severity !== 'info') {
-    const problem = findNewProblem(incident, event)
-    if (problem) incident = addProblem(incident, problem, event, guests ?? [])
-    incident = raiseSeverity(incident, event)
-    // A new incident already has its first alert. Pass `before` to `mustAlert`, so that it can tell when a warning has
-    // become critical.
-    if (isExisting && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
-  }
-
-  // For the failure of a node or the whole cluster, add what other incidents and the cluster know about its guests.
-  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, event, allIncidents)
-  if (followsGuests(incident)) incident = addRecoveryFacts(incident, allIncidents, context, at)
-  incidents.set(incident.id, incident)
-
-  // The event may also end problems in other incidents, so check whether each of those can be resolved as well.
-  for (const id of [incident.id, ...endProblems(incidents, event)]) {
-    incidents.set(id, resolveIfOver(incidents.get(id)!, context, at))
-  }
-}
-
-/** Returns the incident with the event on its timeline, and with `lastAt` advanced to the event's time. */
-function addToTimeline(incident: Incident, event: ClusterEvent, options: AppendOptions): Incident {
-  // Never move `lastAt` backwards. Events can arrive out of order, for example when Proxmox lists a task late.
-  const lastAt = later(incident.lastAt, event.at)
-  // Guests keep running for a while on a node that is only cut off from the cluster. `correctDowntime` subtracts that
-  // time from their downtime.
-  const entry = { at: event.at, event: correctDowntime(event, incident) }
-  return appendToTimeline({ ...incident, lastAt }, entry, options)
-}
-
-/** Gives the incident the event's severity if that is worse, unless the event is harmless. */
-function raiseSeverity(incident: Incident, event: ClusterEvent): Incident {
-  if (isHarmless(event) || !isWorse(event.severity, incident.severity)) return incident
-  return { ...incident, severity: event.severity }
-}
-
-/**
- * Adds the facts needed to predict the recovery from a node or cluster failure. They have to be stored in the incident,
- * because its card is rendered from the incident alone.
- */
-function addRecoveryFacts(
-  before: Incident,
-  allIncidents: readonly Incident[],
-  context: EventContext,
-  at: string,
-): Incident {
-  const { manualPowerNodes, hiddenGuests } = context
-  let incident: Incident = { ...before, manualPowerNodes, ...findHaObstacles(allIncidents.filter(isUnresolved)) }
-  // Only some readings check whether our API token sees all guests, so don't let the others erase the warning.
-  if (hiddenGuests) incident.hiddenGuests = hiddenGuests
-  incident = updateNodeList(incident, 'awaitedBoots', context.awaitedBoots)
-  incident = updateNodeList(incident, 'cutOffNodes', context.cutOffNodes)
-  return updateOutage(incident, context, at)
+  return incidents.listChanged()
 }
 
 /** Derives an incident's ID from its first event, so two processes applying that event can't open two incidents. */
@@ -191,37 +71,172 @@ export const deriveIncidentId = (
   makeId: EventContext['makeId'],
 ): string => `i-${makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`
 
-/** Creates an incident with an empty timeline. An `info` event creates a notice, which starts out resolved. */
-function createIncident(event: ClusterEvent, others: readonly Incident[], context: EventContext): Incident {
-  const { kind, cluster, at, severity } = event
-  const subject = getIncidentSubject(event)
-  const isNotice = severity === 'info'
-  const now = new Date(context.now).toISOString()
-  const previous = newestFirst(others).find((other) => other.subject === subject && !other.isNotice)
-  const incident: Incident = {
-    id: deriveIncidentId(event, context.makeId),
-    cluster,
-    subject,
-    kind,
-    node: /^node (.*)/.exec(subject)?.[1],
-    severity,
-    state: isNotice ? 'resolved' : 'open',
-    isNotice: isNotice ? true : undefined,
-    previous: isNotice ? undefined : previous?.id,
-    version: 0,
-    // On-call users are notified whenever this count goes up.
-    alerts: isNotice ? 0 : 1,
-    alertedAt: now,
-    openedAt: at,
-    learntAt: now,
-    lastAt: at,
-    problems: [],
-    affected: [],
-    timeline: [],
+/** Where an event belongs. */
+type Destination =
+  /** The event has already been applied, or it ends a fault that no incident is tracking. */
+  | { kind: 'nowhere' }
+  /** The event is added to the incident's timeline, but has no other effect. */
+  | { kind: 'timeline-only'; incident: Incident }
+  | IncidentToUpdate
+
+/** The incident that an event is applied to, as it was before the event. */
+type IncidentToUpdate = { kind: 'new' | 'existing' | 'to-reopen'; incident: Incident }
+
+/** The incidents of one cluster while a batch of events is applied. Incidents are immutable, and get replaced. */
+class IncidentSet {
+  readonly #originals: ReadonlyMap<string, Incident>
+  readonly #current: Map<string, Incident>
+  readonly #context: EventContext
+
+  constructor(incidents: readonly Incident[], context: EventContext) {
+    this.#originals = new Map(incidents.map((incident) => [incident.id, incident]))
+    this.#current = new Map(this.#originals)
+    this.#context = context
   }
-  // Carry over an acknowledgement where it applies. A user who acknowledged a cluster outage shouldn't be alerted again
-  // for a node that is still booting after it.
-  return inheritAcknowledgement(incident, event, others, context.now)
+
+  apply(event: ClusterEvent, options: AppendOptions): void {
+    const destination = this.#findDestination(event)
+    if (destination.kind === 'nowhere') return
+    if (destination.kind === 'timeline-only') {
+      this.#replace(appendToTimeline(destination.incident, { at: event.at, event }, options))
+      return
+    }
+
+    const withEvent = this.#recordEvent(destination, event, options)
+    const withProblem = this.#beginProblem(withEvent, event, destination)
+    const updated = this.#addFactsAboutFailure(withProblem, event)
+    this.#replace(updated)
+
+    // The event may end problems in any incident. Each incident that it has changed may now be over.
+    const endsProblem = matchEndedProblems(event)
+    for (const incident of this.#list()) {
+      const afterEnd = endProblems(incident, endsProblem, event.at)
+      const isChanged = incident === updated || afterEnd !== incident
+      if (isChanged) this.#replace(resolveIfOver(afterEnd, this.#context, event.at))
+    }
+  }
+
+  /** Returns the new and changed incidents. Their versions go up, so that commits based on the old versions fail. */
+  listChanged(): Incident[] {
+    const { windows = [], now } = this.#context
+    const changed = this.#list().filter((incident) => incident !== this.#originals.get(incident.id))
+    return changed.map((incident) => {
+      const oldVersion = this.#originals.get(incident.id)?.version ?? 0
+      return { ...labelMaintenance(incident, windows, now), version: oldVersion + 1 }
+    })
+  }
+
+  #list(): Incident[] {
+    return [...this.#current.values()]
+  }
+
+  #replace(incident: Incident): void {
+    this.#current.set(incident.id, incident)
+  }
+
+  #findDestination(event: ClusterEvent): Destination {
+    const incidents = this.#list()
+    const isApplied = incidents.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
+    if (isApplied) return { kind: 'nowhere' }
+
+    // If an incident is already waiting for this guest to come back, as after the failure of its node, a failed start
+    // needs no second incident or alert.
+    if (event.cause === 'failed-start') {
+      const awaitsGuest = (open: Incident) => guestsStillDown(open).some(({ guest }) => guest === event.guest)
+      const incident = incidents.filter(isUnresolved).find(awaitsGuest)
+      if (incident) return { kind: 'timeline-only', incident }
+    }
+
+    const match = findIncidentFor(incidents, event)
+    if (match) return { kind: match.rule.reopens ? 'to-reopen' : 'existing', incident: match.incident }
+
+    // Ignore the news that a guest works again if its incident was resolved long ago, or if it never had one.
+    if (endsFault(event)) return { kind: 'nowhere' }
+    return { kind: 'new', incident: this.#createIncident(event) }
+  }
+
+  /** Creates an incident with an empty timeline. For an `info` event it is informational, and starts out resolved. */
+  #createIncident(event: ClusterEvent): Incident {
+    const { now, makeId } = this.#context
+    const others = this.#list()
+    const subject = getIncidentSubject(event)
+    const previous = newestFirst(others).find((other) => other.subject === subject && !isInformational(other))
+    const createdAt = new Date(now).toISOString()
+
+    const common = {
+      id: deriveIncidentId(event, makeId),
+      cluster: event.cluster,
+      subject,
+      kind: event.kind,
+      node: /^node (.*)/.exec(subject)?.[1],
+      severity: event.severity,
+      version: 0,
+      alertedAt: createdAt,
+      learntAt: createdAt,
+      openedAt: event.at,
+      lastAt: event.at,
+      problems: [],
+      affected: [],
+      timeline: [],
+    }
+    // On-call users are notified whenever `alerts` goes up.
+    const incident: Incident =
+      event.severity === 'info'
+        ? { ...common, state: 'resolved', alerts: 0, isNotice: true }
+        : { ...common, state: 'open', alerts: 1, previous: previous?.id }
+
+    // Carry over an acknowledgement where it applies. A user who acknowledged that the whole cluster is down shouldn't
+    // be alerted again for a node that is still booting afterwards.
+    return inheritAcknowledgement(incident, event, others, now)
+  }
+
+  /** Adds the event to the incident's timeline, and updates the guest that it is about. */
+  #recordEvent({ kind, incident }: IncidentToUpdate, event: ClusterEvent, options: AppendOptions): Incident {
+    const { now, guests } = this.#context
+    // Never move `lastAt` backwards. Events can arrive out of order, for example when Proxmox lists a task late.
+    const lastAt = later(incident.lastAt, event.at)
+    // Guests keep running for a while on a node that has only lost contact with the cluster. `correctDowntime`
+    // subtracts that time from their downtime.
+    const entry = { at: event.at, event: correctDowntime(event, incident) }
+    const withEntry = appendToTimeline({ ...incident, lastAt }, entry, options)
+
+    const reopened = kind === 'to-reopen' ? reopen(withEntry, now) : withEntry
+    return alignReportedDowntime(updateGuest(reopened, event, guests))
+  }
+
+  /** Adds the problem that the event begins, raises the incident's severity, and decides whether to alert again. */
+  #beginProblem(incident: Incident, event: ClusterEvent, destination: IncidentToUpdate): Incident {
+    if (!isUnresolved(incident) || event.severity === 'info') return incident
+
+    const { now, guests = [] } = this.#context
+    const problem = findNewProblem(incident, event)
+    const withProblem = problem ? addProblemAndItsGuests(incident, problem, event, guests) : incident
+    const updated = raiseSeverity(withProblem, event)
+
+    // A new incident already has its first alert. `mustAlert` gets the incident from before the event, so that it can
+    // tell when a warning has become critical.
+    const needsAlert = destination.kind !== 'new' && mustAlert(destination.incident, event, problem, now)
+    return needsAlert ? alertAgain(updated, now) : updated
+  }
+
+  /** For the failure of a node or the whole cluster, adds what the other incidents and the cluster know about it. */
+  #addFactsAboutFailure(incident: Incident, event: ClusterEvent): Incident {
+    const takesGuestsDown = event.kind === 'node.lost' || beginsClusterOutage(event)
+    const withDowntimes = takesGuestsDown ? copyDowntimeStarts(incident, event, this.#list()) : incident
+    if (!isNodeOrClusterFailure(withDowntimes)) return withDowntimes
+
+    // The card predicts the recovery from these facts. They have to be stored, because it is rendered from the incident
+    // alone.
+    const { manualPowerNodes, hiddenGuests, awaitedBoots, cutOffNodes } = this.#context
+    const haObstacles = findHaObstacles(this.#list().filter(isUnresolved))
+    const withObstacles: Incident = { ...withDowntimes, ...haObstacles, manualPowerNodes }
+    // We only check after some events whether our API token sees all guests, so don't let others erase the warning.
+    if (hiddenGuests) withObstacles.hiddenGuests = hiddenGuests
+
+    const withBoots = updateNodeList(withObstacles, 'awaitedBoots', awaitedBoots)
+    const withCutOffNodes = updateNodeList(withBoots, 'cutOffNodes', cutOffNodes)
+    return updateRespondingNodes(withCutOffNodes, this.#context, event.at)
+  }
 }
 
 /**
@@ -236,114 +251,17 @@ function findNewProblem(incident: Incident, event: ClusterEvent): Problem | unde
   return isKnown || isPartOfFailure || isAlreadyOver(incident, event) ? undefined : problem
 }
 
-/**
- * Adds a problem to the incident. If a node or the whole cluster has failed, also adds the guests that ran there, which
- * count as down until we see them running.
- */
-function addProblem(
-  before: Incident,
-  problem: Problem,
-  event: ClusterEvent,
-  guests: readonly ObservedGuest[],
-): Incident {
-  const incident = { ...before, problems: [...before.problems, problem] }
-  const since = event.since ?? event.at
-  if (problem.key === `node ${incident.node}`) {
-    const guestsOnNode = guests.filter(({ node }) => node === incident.node)
-    return addGuests(incident, guestsOnNode, (guest, observed) => markLost(guest, observed, since))
-  }
-
-  if (!beginsOutage(event)) return incident
-  // If the outage was already under way, this incident may have seen guests running during it. Count their downtime
-  // from this event instead of from the start of the outage.
-  const downSince = before.problems.some(isActive) ? event.at : since
-  return addGuests(incident, guests, (guest, { running }) => (running ? guest : markDown(guest, downSince)))
+/** Gives the incident the event's severity if that is worse, unless the event is harmless. */
+function raiseSeverity(incident: Incident, event: ClusterEvent): Incident {
+  if (isHarmless(event) || !isWorse(event.severity, incident.severity)) return incident
+  return { ...incident, severity: event.severity }
 }
 
-/**
- * Copies the start of each guest's downtime from other unresolved incidents in which the guest is still down. For
- * example, if pve1 fails at 10:00 and quorum is lost at 10:02, both incidents show pve1's guests as down since 10:00.
- */
-function continueDowntimes(incident: Incident, event: ClusterEvent, allIncidents: readonly Incident[]): Incident {
-  const others = allIncidents.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
-  const downElsewhere = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down]))
-  const outageGuests = others.filter(isOutage).flatMap(({ affected }) => affected)
-  const runningInOutage = new Set(outageGuests.filter(({ state }) => state === 'running').map(({ guest }) => guest))
-  const affected = incident.affected.map((entry) => {
-    const other = downElsewhere.get(entry.guest)
-    // A node's loss can date back to the start of an outage, but not the downtime of a guest that has run since.
-    const hasRunSince = entry.state === 'down' && !other && runningInOutage.has(entry.guest)
-    if (hasRunSince && entry.downSince === event.since) return { ...entry, downSince: event.at }
-    if (entry.state !== 'down' || other?.downSince === undefined) return entry
+/** Marks the incident's active problems that match as over. Returns the same object if there are none. */
+function endProblems(incident: Incident, matches: (problem: Problem) => boolean, at: string): Incident {
+  const isEnded = (problem: Problem) => isActive(problem) && matches(problem)
+  if (!incident.problems.some(isEnded)) return incident
 
-    const continued = { ...entry, downSince: other.downSince }
-    if (other.cutOff !== 'ended' || other.cutOffSince === undefined) return continued
-
-    // The guest kept running for a while on a node that was cut off, so count any downtime before that separately.
-    return { ...continued, downSeconds: markRunning(entry, Date.parse(other.cutOffSince), incident).downSeconds }
-  })
-
-  // These times are as uncertain here as they are in the other incidents, so copy the gaps in monitoring too.
-  const gaps = new Map([...others, incident].flatMap(({ gaps = [] }) => gaps).map((gap) => [gap.fromMs, gap]))
-  return gaps.size === 0 ? { ...incident, affected } : { ...incident, affected, gaps: [...gaps.values()] }
-}
-
-/** Marks the problems that the event ends as over, in all incidents. Returns the IDs of the incidents that changed. */
-function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): string[] {
-  const isEnded = matchEndedProblems(event)
-  const isOver = (problem: Problem) => isActive(problem) && isEnded(problem)
-  const changed = [...incidents.values()].filter(({ problems }) => problems.some(isOver))
-  for (const incident of changed) {
-    const problems = incident.problems.map((problem) => (isOver(problem) ? { ...problem, over: event.at } : problem))
-    incidents.set(incident.id, { ...incident, problems, lastAt: later(incident.lastAt, event.at) })
-  }
-  return changed.map(({ id }) => id)
-}
-
-/**
- * Resolves the incident if its problems are over and its guests are running again, and otherwise returns it unchanged.
- * The periodic refresh also calls this, because there may be no further event to trigger it.
- */
-export function resolveIfOver(
-  incident: Incident,
-  reading: Partial<ClusterReading> & { now: number },
-  at: string,
-): Incident {
-  if (incident.state === 'resolved' || incident.problems.some(isActive)) return incident
-  if (guestsStillDown(incident).length > 0 || mayFailBack(incident, at)) return incident
-  // For the failure of a node or of the whole cluster (`followsGuests`), a reading of the cluster must also confirm the
-  // recovery.
-  if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
-
-  const resolvedAt = new Date(reading.now).toISOString()
-  const next = appendToTimeline(incident, { at: resolvedAt, act: { kind: 'recovered' } })
-  return { ...next, state: 'resolved', resolved: { at: resolvedAt } }
-}
-
-/**
- * Returns whether the reading confirms the recovery. All affected guests must be running in this one reading, because a
- * guest that recovered earlier may have failed again since.
- */
-function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
-  // During a Ceph outage, guests are listed as running even though their disks hang.
-  if (incident.cephOutage || isQuorate === false) return false
-
-  const isNodeBooting = nodes.some(({ name, answers }) => answers && incident.awaitedBoots?.includes(name))
-  const isFailedNodeUnreachable = nodes.some(({ name, answers }) => name === incident.node && !answers)
-  if (isNodeBooting || isFailedNodeUnreachable) return false
-
-  // Don't wait for guests that are `off` (stopped on purpose or deleted), or the incident would stay open forever.
-  const running = new Set(guests.filter((observed) => observed.running).map(({ guest }) => guest))
-  return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))
-}
-
-/** If HA moves guests back to their preferred node at all, it does so within this time after the node returns. */
-const failbackWindowMs = 120_000
-
-/** Returns whether HA may still move guests back to the failed node, in which case the incident must stay open. */
-function mayFailBack({ node, problems, affected, lastAt }: Incident, at: string): boolean {
-  const isNodeFailure = problems.some(({ key }) => key === `node ${node}`)
-  const haGuestsOfNode = affected.filter(({ haState, from }) => haState && from === node)
-  const isElsewhere = haGuestsOfNode.some((guest) => guest.node && guest.node !== node)
-  return isNodeFailure && isElsewhere && msBetween(lastAt, at) < failbackWindowMs
+  const problems = incident.problems.map((problem) => (isEnded(problem) ? { ...problem, over: at } : problem))
+  return { ...incident, problems, lastAt: later(incident.lastAt, at) }
 }

@@ -16,7 +16,7 @@ import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { guestsStillDown } from './affected.ts'
 import { joinSentences } from './cards/guest-sentences.ts'
 import { eventText, getEventTemplateValues, type RenderContext } from './cards/incident-lines.ts'
-import type { IncidentOutlook } from './cards/incident-outlook.ts'
+import type { Situation } from './cards/incident-situation.ts'
 import type { Incident, IncidentEvent } from './incidents.ts'
 import { cephOutageOf, hasProblem, newestEvent } from './outage.ts'
 import { msBetween } from './timeline.ts'
@@ -53,7 +53,7 @@ export function describeDegradedTime(incident: Incident, { language }: RenderCon
 }
 
 /** Adds the Ceph problems that a failed node has caused to the outlook of the node's incident. */
-export function withCeph(outlook: IncidentOutlook, incident: Incident, context: RenderContext): IncidentOutlook {
+export function withCeph(outlook: Situation, incident: Incident, context: RenderContext): Situation {
   const outage = cephOutageOf(incident)
   if (outage) return leadWithOutage(outlook, outage, incident, context)
 
@@ -70,11 +70,11 @@ export function withCeph(outlook: IncidentOutlook, incident: Incident, context: 
 
 /** Puts a Ceph outage first in the outlook. While Ceph serves no data, no restart can bring its guests back. */
 function leadWithOutage(
-  outlook: IncidentOutlook,
+  outlook: Situation,
   outage: IncidentEvent,
   incident: Incident,
   context: RenderContext,
-): IncidentOutlook {
+): Situation {
   const { next, action } = chooseAdvice(outage, context)
   const hasNodeAction = outlook.action !== context.strings.ha.outlook.nothingToDo
   return {
@@ -92,7 +92,7 @@ function chooseAdvice({ kind, values }: IncidentEvent, { language }: RenderConte
 }
 
 /** Builds the outlook for an incident's Ceph problems. It advises on the worst one and lists the others. */
-export function cephOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+export function cephOutlook(incident: Incident, context: RenderContext): Situation {
   const texts = cephEventTexts[context.language]
   const commands = [{ line: 'ceph status', label: texts.statusButton }]
   const [worst, ...others] = listOpenEvents(incident)

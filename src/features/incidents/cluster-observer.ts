@@ -18,15 +18,15 @@ import { findTrouble, guestsStillDown, type ObservedGuest } from './affected.ts'
 import { addFailovers, indexStoredBlockers } from './failovers.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
 import { type Incident, isUnresolved } from './incidents.ts'
-import { beginsOutage, followsGuests, hasProblem, isOutageEvent } from './outage.ts'
-import type { ClusterReading, ReadingOptions } from './read-cluster.ts'
+import { beginsClusterOutage, hasProblem, isClusterOutageEvent, isNodeOrClusterFailure } from './outage.ts'
+import type { NodesAndGuests, ReadingOptions } from './read-cluster.ts'
 import { needsGuests, type Observation } from './refresh-incident.ts'
 
-export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
+export type ReadCluster = (options: ReadingOptions) => Promise<NodesAndGuests>
 
 export interface ObserverOptions {
   readCluster: ReadCluster
-  events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view' | 'recordLook'>
+  events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view' | 'markIncidentsUpToDate'>
   /**
    * The cached reasons why HA couldn't start a guest elsewhere. They are read in advance, while its node is still up.
    */
@@ -80,13 +80,13 @@ export class ClusterObserver {
     // `unseen` means that no node responds, so there is no point in trying to read the guests.
     const incidentsToRead = view.state === 'unseen' ? [] : incidents.filter(needsGuests)
     const fresh = await this.#readIfDue(incidentsToRead)
-    const isLookComplete = !view.isCatchingUp && (incidentsToRead.length === 0 || fresh.guests !== undefined)
-    const lookedAt = isLookComplete ? polledAt : undefined
+    const isComplete = !view.isCatchingUp && (incidentsToRead.length === 0 || fresh.guests !== undefined)
+    const completeAsOf = isComplete ? polledAt : undefined
     const reading = this.#addFailovers({ ...fresh, awaitedBoots }, incidents)
     // Estimate Proxmox's current time. Uptimes are subtracted from it, so the time of the last poll won't do.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
-    const observed = { ...observation, ...reading, seenAt, lookedAt, gap: view.gap }
+    const observed = { ...observation, ...reading, seenAt, completeAsOf, gap: view.gap }
 
     if (view.state === 'fresh') return observed
     // The cluster is unreachable or has no quorum. Only mark the data as stale once that has lasted a while.
@@ -96,7 +96,7 @@ export class ClusterObserver {
   }
 
   /** Reads the guests of these incidents. Returns `{}` if they were read a moment ago or can't be read. */
-  async #readIfDue(incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
+  async #readIfDue(incidents: readonly Incident[]): Promise<Partial<NodesAndGuests>> {
     const { readCluster, signal } = this.#options
     const now = this.#options.now()
     const incidentNow = this.#options.incidentNow()
@@ -126,7 +126,7 @@ export class ClusterObserver {
   }
 
   /** Lists every node that a message about these events may mention. Works even if the cluster couldn't be read. */
-  async listNodeNames(events: readonly ClusterEvent[], { nodes }: Partial<ClusterReading>): Promise<string[]> {
+  async listNodeNames(events: readonly ClusterEvent[], { nodes }: Partial<NodesAndGuests>): Promise<string[]> {
     const names = nodes?.map(({ name }) => name) ?? Object.keys((await this.#readWatchState()).nodes ?? {})
     return [...new Set([...names, ...events.flatMap(({ node }) => node ?? [])])]
   }
@@ -135,7 +135,10 @@ export class ClusterObserver {
    * Reads the cluster, including which guests were running before these events, and falls back to the inventory if that
    * fails. Returns `{}` if none of the events needs this data.
    */
-  async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
+  async readNodesAndGuests(
+    events: readonly ClusterEvent[],
+    incidents: readonly Incident[],
+  ): Promise<Partial<NodesAndGuests>> {
     const { readCluster, signal } = this.#options
     if (!events.some(needsReading)) return {}
 
@@ -144,16 +147,16 @@ export class ClusterObserver {
       ...events.flatMap(({ guest }) => guest ?? []),
       ...openIncidents.flatMap(listAffectedGuests),
     ])
-    const isOutage = events.some(beginsOutage)
-    const isWanted = (guest: string): boolean => isOutage || wantedGuests.has(guest)
+    const isClusterOutage = events.some(beginsClusterOutage)
+    const isWanted = (guest: string): boolean => isClusterOutage || wantedGuests.has(guest)
 
     const state = await this.#readWatchState()
     const knownGuests = listKnownGuests(state)
     try {
       // After the loss of a node or the cluster, also check that our token sees all guests, and read HA for the
       // prediction.
-      const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
-      const readsHa = events.some((event) => event.kind === 'node.lost' || isOutageEvent(event))
+      const checksVisibility = isClusterOutage || events.some(({ kind }) => kind === 'node.lost')
+      const readsHa = events.some((event) => event.kind === 'node.lost' || isClusterOutageEvent(event))
       const reading = await readCluster({ isWanted, checksVisibility, readsHa, wait: 'urgent', signal })
       const guests = reading.guests.map((observed) => addHistory(observed, knownGuests.get(observed.guest)))
       return this.#addFailovers({ ...reading, guests, awaitedBoots: listAwaitedBoots(state) }, openIncidents)
@@ -166,7 +169,7 @@ export class ClusterObserver {
    * Adds a prediction of how HA will recover each guest. We prefer the start blockers that an incident has stored over
    * our own cache, so that all worker processes make the same prediction.
    */
-  #addFailovers(reading: Partial<ClusterReading>, incidents: readonly Incident[]): Partial<ClusterReading> {
+  #addFailovers(reading: Partial<NodesAndGuests>, incidents: readonly Incident[]): Partial<NodesAndGuests> {
     const { guests, ha, awaitedBoots = [] } = reading
     if (!guests) return reading
 
@@ -189,7 +192,7 @@ function buildReadingFromInventory(
   state: Partial<WatchState>,
   knownGuests: ReadonlyMap<string, KnownGuest>,
   events: readonly ClusterEvent[],
-): Partial<ClusterReading> {
+): Partial<NodesAndGuests> {
   const guests = [...knownGuests].map(([guest, { name, node, haState, isRunning }]) => {
     return { guest, name, node, haState, running: undefined, ranBefore: isRunning }
   })
@@ -203,16 +206,16 @@ const listAffectedGuests = ({ affected }: Incident): string[] => affected.map(({
 
 /** Returns whether a node or cluster failure has HA guests that are still down. */
 const awaitsHa = (incident: Incident): boolean =>
-  followsGuests(incident) && guestsStillDown(incident).some(({ haState }) => haState !== undefined)
+  isNodeOrClusterFailure(incident) && guestsStillDown(incident).some(({ haState }) => haState !== undefined)
 
 const needsReading = (event: ClusterEvent): boolean =>
-  (event.guest !== undefined && !isFaultEvent(event)) || event.kind.startsWith('node.') || isOutageEvent(event)
+  (event.guest !== undefined && !isFaultEvent(event)) || event.kind.startsWith('node.') || isClusterOutageEvent(event)
 
 /**
  * Marks the HA guests of a failed node as unknown while the cluster has no quorum. A node that left while the others
  * still had quorum shows these guests as stopped, although HA may have started them elsewhere.
  */
-function distrustLostNodes(reading: ClusterReading, incidents: readonly Incident[]): ClusterReading {
+function distrustLostNodes(reading: NodesAndGuests, incidents: readonly Incident[]): NodesAndGuests {
   if (reading.isQuorate) return reading
 
   const nodeFailures = incidents.filter((incident) => hasProblem(incident, `node ${incident.node}`))

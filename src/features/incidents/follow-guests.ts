@@ -21,8 +21,8 @@ import {
 } from './affected.ts'
 import { markLost } from './cut-off.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
-import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
-import type { ClusterReading } from './read-cluster.ts'
+import { hasProblem, isNodeOrClusterFailure, selfFencingTime } from './outage.ts'
+import type { NodesAndGuests } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
 /** HA works in cycles, so we only consider an HA guest to have stayed stopped after this long without an event. */
@@ -33,7 +33,7 @@ const haStartTimeoutMs = 60_000
  *
  * @param at When the cluster was read, in ISO 8601 on Proxmox's clock.
  */
-export function followGuests(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
+export function followGuests(incident: Incident, reading: Partial<NodesAndGuests>, at: string): Incident {
   const { guests, isQuorate, deletedGuests = [] } = reading
   if (!guests) return incident
 
@@ -45,7 +45,7 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
       if (!isQuorate) return guest
       if (deletedGuests.includes(guest.guest)) return markDeleted(guest)
 
-      const isFollowed = guest.state === 'down' || (guest.state === 'running' && followsGuests(incident))
+      const isFollowed = guest.state === 'down' || (guest.state === 'running' && isNodeOrClusterFailure(incident))
       return isFollowed ? { ...markDown(guest, at), trouble: { kind: 'unlisted' } } : guest
     }
     if (isBetweenNodes(guest, observed, reading)) return guest
@@ -61,7 +61,7 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
 function isBetweenNodes(
   guest: AffectedGuest,
   observed: ObservedGuest,
-  { nodes = [] }: Partial<ClusterReading>,
+  { nodes = [] }: Partial<NodesAndGuests>,
 ): boolean {
   if (guest.state !== 'running' || observed.running || observed.isUnreachable) return false
   if (!nodes.some(({ name, answers }) => name === guest.node && answers)) return false
@@ -77,7 +77,7 @@ function isBetweenNodes(
  * Marks the guests as down when no node responds. Their state is then unknown, and a predicted reset may have happened.
  */
 export function forgetGuestStates(incident: Incident, at: string): Incident {
-  if (!followsGuests(incident)) return incident
+  if (!isNodeOrClusterFailure(incident)) return incident
   const next = mapGuests(incident, (guest) =>
     guest.state === 'off' ? guest : markDown(guest, estimateStopTime(guest, incident, at)),
   )
@@ -93,7 +93,7 @@ function mapGuests(incident: Incident, update: (guest: AffectedGuest) => Affecte
 /** An incident and the reading from which we update it. */
 interface Update {
   incident: Incident
-  reading: Partial<ClusterReading>
+  reading: Partial<NodesAndGuests>
   /** When the cluster was read. */
   at: string
 }
@@ -116,7 +116,7 @@ type Finding =
 /** Updates one guest's record. */
 function followGuest(recorded: AffectedGuest, observed: ObservedGuest, update: Update): AffectedGuest {
   const { incident, at } = update
-  const isFollowed = recorded.state === 'down' || followsGuests(incident)
+  const isFollowed = recorded.state === 'down' || isNodeOrClusterFailure(incident)
   if (recorded.isDeleted || !isFollowed) return recorded
 
   // Keep the last prediction if this reading has none, so that one failed request doesn't change the chat message.

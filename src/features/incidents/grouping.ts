@@ -16,7 +16,7 @@ import {
 } from './effects.ts'
 import { beginsFault, endsFault, isAmongFaults, isFaultEvent } from './faults/guest-fault.ts'
 import { type Incident, isActive } from './incidents.ts'
-import { isOutage, isOutageEvent } from './outage.ts'
+import { isClusterOutage, isClusterOutageEvent } from './outage.ts'
 import { coversOutage, isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { msBetween } from './timeline.ts'
 
@@ -120,7 +120,7 @@ export const groupingRules: readonly GroupingRule[] = [
     name: 'the same outage: nodes without quorum reset themselves, and then none answers',
     example: [{ kind: 'quorum.lost' }, { kind: 'cluster.unseen', after: 60 }],
     among: 'open',
-    matches: (incident, event) => isOutage(incident) && isOutageEvent(event),
+    matches: (incident, event) => isClusterOutage(incident) && isClusterOutageEvent(event),
   },
   {
     name: 'a guest that leaves the failed node',
@@ -154,7 +154,7 @@ export const groupingRules: readonly GroupingRule[] = [
     matches: (incident, event) =>
       // Don't add a new problem to a cluster outage. An outage lists all guests, so it would hide every new problem of
       // a running guest.
-      (!isOutage(incident) || toProblem(event) === undefined) &&
+      (!isClusterOutage(incident) || toProblem(event) === undefined) &&
       incident.affected.some(({ guest }) => guest === event.guest),
   },
   {
@@ -378,6 +378,6 @@ export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): bool
  * a lost connection and Ceph.
  */
 function isAboutNode(incident: Incident, { kind }: ClusterEvent, node: string | undefined): boolean {
-  const concernsWholeCluster = isOutageEvent({ kind }) || kind.startsWith('ceph.')
+  const concernsWholeCluster = isClusterOutageEvent({ kind }) || kind.startsWith('ceph.')
   return !concernsWholeCluster && node !== undefined && incident.node === node
 }

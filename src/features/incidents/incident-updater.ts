@@ -27,7 +27,7 @@ import { type Incident, isActive, isUnresolved } from './incidents.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { findCephOutageEvent, findHaObstacles } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
-import { refreshIncident } from './refresh-incident.ts'
+import { type Observation, refreshIncident } from './refresh-incident.ts'
 import { separateExpected } from './separate-expected.ts'
 
 interface Options extends ObserverOptions {
@@ -47,9 +47,9 @@ interface Options extends ObserverOptions {
   /** Shows an expected event in the chat thread of the job that caused it. */
   showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
   /** Returns the maintenance windows. An incident that a window covers doesn't alert anyone. */
-  windows(): Promise<readonly OncallMaintenanceWindow[]>
+  maintenanceWindows(): Promise<readonly OncallMaintenanceWindow[]>
   /** Ends the maintenance window of any guest in these events whose VMID has been reused for a different guest. */
-  endMutesOfReplacedGuests?(events: readonly ClusterEvent[]): Promise<void>
+  endMaintenanceOfReplacedGuests?(events: readonly ClusterEvent[]): Promise<void>
   /** Returns the events, with details added to each `storage.lost` event about what depends on that storage. */
   addStorageDependents?(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]>
   /** Tries to find out why a guest died or froze. */
@@ -73,6 +73,8 @@ const startBlockersIntervalMs = 30_000
 const wakeAddressesIntervalMs = 60_000
 const refreshIntervalMs = 1000
 
+type CommitResult = 'stored' | 'conflict'
+
 export class IncidentUpdater {
   readonly #options: Options
   readonly #stop = new AbortController()
@@ -95,26 +97,18 @@ export class IncidentUpdater {
 
   /** Starts the background loops, which run until `stop` is called. */
   start(loops: Loops): this {
-    const { store, events, cluster } = this.#options
+    const { cluster, startBlockers, power } = this.#options
     const { signal } = this.#stop
-
-    const processNext = async () => {
-      const { cursor } = await store.readPosition(cluster)
-      if ((await events.wait(cursor, signal)) === 'event') await this.processEvents()
-    }
-    const refreshIfDue = async (): Promise<void> => {
-      if (performance.now() >= this.#nextRefreshAt) await this.refresh()
-    }
-    const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(Date.now(), signal)
-    const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
+    const readStartBlockers = async () => startBlockers?.refresh(Date.now(), signal)
+    const readWakeAddresses = async () => power?.refresh(signal)
 
     // A loop keeps running when a round throws. If a batch of events wasn't committed, the next round reads it again.
     this.#loops = [
       loops.start({ name: 'start-blockers', cluster, intervalMs: startBlockersIntervalMs }, readStartBlockers),
       loops.start({ name: 'wake-addresses', cluster, intervalMs: wakeAddressesIntervalMs }, readWakeAddresses),
-      loops.start({ name: 'incidents', cluster, intervalMs: pauseBetweenEventsMs }, processNext),
+      loops.start({ name: 'incidents', cluster, intervalMs: pauseBetweenEventsMs }, () => this.#processNewEvents()),
       loops.start({ name: 'diagnoses', cluster, intervalMs: refreshIntervalMs }, () => this.diagnoseFaults()),
-      loops.start({ name: 'incidents', cluster, intervalMs: refreshIntervalMs }, refreshIfDue),
+      loops.start({ name: 'incidents', cluster, intervalMs: refreshIntervalMs }, () => this.#refreshIfDue()),
     ]
     return this
   }
@@ -124,9 +118,20 @@ export class IncidentUpdater {
     await stopAll(this.#loops)
   }
 
+  /** Waits briefly for new events, and applies them if there are any. */
+  async #processNewEvents(): Promise<void> {
+    const { store, events, cluster } = this.#options
+    const { cursor } = await store.readPosition(cluster)
+    if ((await events.wait(cursor, this.#stop.signal)) === 'event') await this.processEvents()
+  }
+
+  async #refreshIfDue(): Promise<void> {
+    if (performance.now() >= this.#nextRefreshAt) await this.refresh()
+  }
+
   /** Applies all events that no process has applied yet, batch by batch. */
   async processEvents(): Promise<void> {
-    for (;;) {
+    while (true) {
       const result = await this.#processBatch()
       if (result === 'caught-up') return
       if (result === 'conflict') await pause(retryAfterConflictMs, this.#stop.signal)
@@ -143,8 +148,8 @@ export class IncidentUpdater {
   }
 
   /** Applies and commits the next batch of events. Returns `caught-up` if there is nothing left to do. */
-  async #processBatch(): Promise<'stored' | 'conflict' | 'skipped' | 'caught-up'> {
-    const { store, cluster, events, showExpected, addStorageDependents } = this.#options
+  async #processBatch(): Promise<CommitResult | 'skipped' | 'caught-up'> {
+    const { store, cluster, events, addStorageDependents } = this.#options
     const position = await store.readPosition(cluster)
     if (position.isForged) return this.#skipForgedPosition(position)
 
@@ -158,14 +163,17 @@ export class IncidentUpdater {
     if (logged.length === 0 && unexpected.length === 0) return 'caught-up'
 
     // Show the expected events before committing, so that a crash repeats them instead of losing them.
-    for (const { of: expectation, event } of expected) {
-      // Skip jobs that shut down or start the whole cluster. They report progress on their own card, which dozens of
-      // events would bury.
-      if (!findWholeClusterChange(expectation)) await showExpected(expectation, event)
-    }
+    for (const { of: expectation, event } of expected) await this.#showExpected(expectation, event)
 
-    const consumed = { from: position, to: logged.at(-1)?.cursor ?? position.cursor, pending }
-    return this.#applyAndCommit((await addStorageDependents?.(unexpected)) ?? unexpected, consumed)
+    const eventsToApply = addStorageDependents ? await addStorageDependents(unexpected) : unexpected
+    const lastCursor = logged.at(-1)?.cursor ?? position.cursor
+    return this.#applyAndCommit(eventsToApply, { from: position, to: lastCursor, pending })
+  }
+
+  async #showExpected(expectation: Expectation, event: ClusterEvent): Promise<void> {
+    // Skip jobs that shut down or start the whole cluster. They report progress on their own card, which dozens of
+    // events would bury.
+    if (!findWholeClusterChange(expectation)) await this.#options.showExpected(expectation, event)
   }
 
   /**
@@ -191,18 +199,18 @@ export class IncidentUpdater {
   }
 
   /** Applies the events to the incidents and commits them, along with the new log position in `consumed`, if any. */
-  async #applyAndCommit(events: readonly ClusterEvent[], consumed?: CommittedEvents): Promise<'stored' | 'conflict'> {
+  async #applyAndCommit(events: readonly ClusterEvent[], consumed?: CommittedEvents): Promise<CommitResult> {
     const { store, severities, makeId, incidentNow, power } = this.#options
     // Do this before reading the maintenance windows, or the window of a deleted VM 100 would silence a new VM 100.
-    await this.#options.endMutesOfReplacedGuests?.(events)
-    const reading = await this.#observer.readFor(events, await this.#readRecent())
+    await this.#options.endMaintenanceOfReplacedGuests?.(events)
+    const nodesAndGuests = await this.#observer.readNodesAndGuests(events, await this.#readRecent())
 
     // Read the incidents again, because querying Proxmox can take seconds. If a user acknowledged one in the meantime,
     // committing our earlier copy would cause a conflict.
     const recent = await this.#readRecent()
-    const windows = await this.#options.windows()
-    const manualPowerNodes = await power?.listManualNodes(await this.#observer.listNodeNames(events, reading))
-    const context = { ...reading, windows, manualPowerNodes, severities, makeId, now: incidentNow() }
+    const windows = await this.#options.maintenanceWindows()
+    const manualPowerNodes = await power?.listManualNodes(await this.#observer.listNodeNames(events, nodesAndGuests))
+    const context = { ...nodesAndGuests, windows, manualPowerNodes, severities, makeId, now: incidentNow() }
     const apply = (incidents: readonly Incident[]) => applyEvents(incidents, events, context)
     const changed = this.#damageFilter.applyToIntact(recent, apply)
 
@@ -222,7 +230,7 @@ export class IncidentUpdater {
    * again, or data that has become stale. Also posts any incidents whose latest change hasn't been shown.
    */
   async refresh(): Promise<void> {
-    const { store, cluster, windows, incidentNow, restMs = 0 } = this.#options
+    const { store, cluster, incidentNow, restMs = 0 } = this.#options
 
     // Schedule the next refresh before reading. If we did it afterwards, we could overwrite the earlier time set by a
     // concurrent commit that has just opened an incident.
@@ -238,35 +246,66 @@ export class IncidentUpdater {
     this.#hasUndiagnosedFaults = open.some((incident) => listUndiagnosed(incident, incidentNow()).length > 0)
 
     // Collect errors and throw the first one at the end, so that one failing incident doesn't block the others.
-    const errors: unknown[] = []
-    const collectError = (error: unknown): void => void errors.push(error)
-    if (open.length > 0) {
-      // Look for obstacles across all open incidents. While Ceph or HA is down, no incident's card may promise that its
-      // guests will restart.
-      const obstacles = { cephOutage: findCephOutageEvent(open), ...findHaObstacles(open) }
-      const observation = { ...(await this.#observer.observe(open)), ...obstacles, windows: await windows() }
-      let hasConflict = false
-      // There is no need to retry on a conflict, because the next refresh computes the same change again.
-      const refreshOne = async (incident: Incident): Promise<void> => {
-        const after = refreshIncident(incident, observation)
-        if (after !== incident && (await this.#commit([incident], [after])) === 'conflict') hasConflict = true
-      }
-      for (const incident of open) await refreshOne(incident).catch(collectError)
-      if (!hasConflict && observation.lookedAt !== undefined) await this.#recordLook(observation.lookedAt)
-    }
-    for (const incident of await store.notShown()) {
-      if (incident.cluster === cluster) await postIncident(incident, this.#options).catch(collectError)
-    }
-
+    const refreshErrors = await this.#refreshOpenIncidents(open)
+    const postErrors = await this.#postUnshownIncidents()
+    const errors = [...refreshErrors, ...postErrors]
     if (errors.length > 0) throw errors[0]
   }
 
-  /** Tells the on-call notifier that the incidents are up to date, unless events are waiting. See `FirstLook`. */
-  async #recordLook(polledAt: number): Promise<void> {
+  /** Brings each open incident up to date with the cluster. Returns the errors of those for which that failed. */
+  async #refreshOpenIncidents(open: readonly Incident[]): Promise<unknown[]> {
+    if (open.length === 0) return []
+    const observation = await this.#observe(open)
+
+    const results: CommitResult[] = []
+    const errors: unknown[] = []
+    for (const incident of open) {
+      try {
+        const refreshed = refreshIncident(incident, observation)
+        // There is no need to retry on a conflict, because the next refresh computes the same change again.
+        if (refreshed !== incident) results.push(await this.#commit([incident], [refreshed]))
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+
+    const { completeAsOf } = observation
+    if (completeAsOf !== undefined && !results.includes('conflict')) await this.#markUpToDate(completeAsOf)
+    return errors
+  }
+
+  async #observe(open: readonly Incident[]): Promise<Observation> {
+    const observed = await this.#observer.observe(open)
+    const windows = await this.#options.maintenanceWindows()
+    // Look for obstacles across all open incidents. While Ceph or HA is down, no incident's card may promise that its
+    // guests will restart.
+    return { ...observed, ...findHaObstacles(open), cephOutage: findCephOutageEvent(open), windows }
+  }
+
+  /**
+   * Records that the incidents reflect this poll, unless events are still waiting. After a start, on-call notifications
+   * wait for that, so that nobody is woken for a failure that ended while Quorum was stopped.
+   */
+  async #markUpToDate(polledAt: number): Promise<void> {
     const { store, events, cluster } = this.#options
     const { cursor } = await store.readPosition(cluster)
     const waiting = await events.read(cursor, 1)
-    if (waiting.length === 0) await events.recordLook(polledAt)
+    if (waiting.length === 0) await events.markIncidentsUpToDate(polledAt)
+  }
+
+  /** Posts the incidents whose latest change hasn't been shown. Returns the errors of those for which that failed. */
+  async #postUnshownIncidents(): Promise<unknown[]> {
+    const { store, cluster } = this.#options
+    const errors: unknown[] = []
+    for (const incident of await store.notShown()) {
+      if (incident.cluster !== cluster) continue
+      try {
+        await postIncident(incident, this.#options)
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+    return errors
   }
 
   /**
@@ -291,7 +330,7 @@ export class IncidentUpdater {
   }
 
   /** Stores the changed incidents atomically and posts their cards. Returns `conflict` if another process was first. */
-  async #commit(before: Incident[], after: Incident[], consumed?: CommittedEvents): Promise<'stored' | 'conflict'> {
+  async #commit(before: Incident[], after: Incident[], consumed?: CommittedEvents): Promise<CommitResult> {
     const { store, cluster, log } = this.#options
     const changes = after.map((changed) => ({ before: before.find(({ id }) => id === changed.id), after: changed }))
     const isStored = await store.commit(cluster, changes, consumed)

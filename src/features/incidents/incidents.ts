@@ -16,7 +16,7 @@ import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
 import type { Target } from '../../core/message.ts'
 import type { Reason } from '../../core/observed.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { WatchGap } from '../watch/unwatched.ts'
+import type { UncertainPeriod } from '../watch/monitoring-gap.ts'
 import type { GuestFault } from './faults/guest-fault.ts'
 import type { PushProblem, PushService } from './oncall/push/push.ts'
 import type { PowerCut } from './power-cut.ts'
@@ -291,7 +291,7 @@ export interface Incident {
   /** Since when we have been unable to read the cluster, so that the card may be out of date. */
   staleSince?: string | undefined
   /** The periods in which nobody watched the cluster during this failure. */
-  gaps?: readonly WatchGap[] | undefined
+  gaps?: readonly UncertainPeriod[] | undefined
   /** Why the incident's nodes went down, oldest first. Each verdict is added once its node is back. */
   verdicts?: IncidentVerdict[]
   /** Oldest first. */
@@ -303,6 +303,9 @@ export interface Incident {
 export const isActive = ({ over }: Pick<TimeSpan, 'over'>): boolean => over === undefined
 
 export const isUnresolved = ({ state }: Pick<Incident, 'state'>): boolean => state !== 'resolved'
+
+/** Returns whether this isn't a real incident, but only collects events that need no action. See `isNotice`. */
+export const isInformational = ({ isNotice }: Pick<Incident, 'isNotice'>): boolean => isNotice === true
 
 /** Returns whether a problem is still active, or an affected guest is still down. */
 export const isOngoing = ({ problems, affected }: Incident): boolean =>

@@ -150,3 +150,6 @@ export function labelMaintenance(
   const isUnchanged = incident.announced?.id === announced?.id && incident.announced?.until === announced?.until
   return isUnchanged ? incident : { ...incident, announced }
 }
+
+/** Returns the maintenance window that explains the incident, as `labelMaintenance` has stored it. */
+export const getMaintenanceWindow = (incident: Incident): Incident['announced'] => incident.announced

@@ -32,7 +32,7 @@ async function isReplaced(proxmox: ProxmoxPort, { sid, seenAtSeconds }: MutedGue
 }
 
 /** Ends the mutes of those guests in `events` whose VMID now belongs to a different guest. */
-export async function endMutesOfReplacedGuests(
+export async function endMaintenanceOfReplacedGuests(
   events: readonly ClusterEvent[],
   { oncall, proxmox, cluster }: { oncall: Oncall; proxmox: ProxmoxPort; cluster: string },
 ): Promise<void> {

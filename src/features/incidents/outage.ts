@@ -7,25 +7,25 @@
  * happen and infer afterwards which nodes have reset themselves.
  */
 import { type AffectedGuest, type Incident, type IncidentEvent, isActive } from './incidents.ts'
-import type { ClusterReading } from './read-cluster.ts'
+import type { NodesAndGuests } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
-export const isOutage = ({ subject }: Pick<Incident, 'subject'>): boolean =>
+export const isClusterOutage = ({ subject }: Pick<Incident, 'subject'>): boolean =>
   subject === 'quorum' || subject === 'unseen'
 
-export const isOutageEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boolean =>
+export const isClusterOutageEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boolean =>
   /^(quorum\.(lost|back)|cluster\.)/.test(kind)
 
 /**
  * Returns whether the event may have stopped guests all over the cluster. That isn't so if the nodes reject our token
  * (`cause` is set), since they are evidently responding.
  */
-export const beginsOutage = ({ kind, cause }: IncidentEvent): boolean =>
+export const beginsClusterOutage = ({ kind, cause }: IncidentEvent): boolean =>
   kind === 'quorum.lost' || (kind === 'cluster.unseen' && cause === undefined)
 
 /** Returns whether the incident is about a failed node or cluster, and so tracks all guests that were running there. */
-export const followsGuests = (incident: Incident): boolean =>
-  isOutage(incident) || incident.problems.some(({ key }) => key === `node ${incident.node}`)
+export const isNodeOrClusterFailure = (incident: Incident): boolean =>
+  isClusterOutage(incident) || incident.problems.some(({ key }) => key === `node ${incident.node}`)
 
 export const hasProblem = ({ problems }: Incident, key: string): boolean =>
   problems.some((problem) => problem.key === key && isActive(problem))
@@ -34,7 +34,7 @@ export const newestEvent = ({ timeline }: Incident, kind: string): IncidentEvent
   timeline.findLast(({ event }) => event?.kind === kind)?.event
 
 /** Returns the event that describes the current state of the cluster in an outage. */
-export function findCurrentOutageEvent(incident: Incident): IncidentEvent | undefined {
+export function findClusterOutageEvent(incident: Incident): IncidentEvent | undefined {
   if (hasProblem(incident, 'unseen')) return newestEvent(incident, 'cluster.unseen')
   if (hasProblem(incident, 'quorum')) return newestEvent(incident, 'quorum.lost')
   return newestEvent(incident, 'quorum.back') ?? newestEvent(incident, 'cluster.seen')
@@ -101,9 +101,9 @@ export function updateNodeList(
   list: 'cutOffNodes' | 'awaitedBoots',
   nodes: readonly string[] | undefined,
 ): Incident {
-  if (!nodes || !followsGuests(incident) || incident.state === 'resolved') return incident
+  if (!nodes || !isNodeOrClusterFailure(incident) || incident.state === 'resolved') return incident
 
-  const incidentNodes = nodes.filter((node) => isOutage(incident) || node === incident.node)
+  const incidentNodes = nodes.filter((node) => isClusterOutage(incident) || node === incident.node)
   if (incidentNodes.join() === (incident[list] ?? []).join()) return incident
   return { ...incident, [list]: incidentNodes.length > 0 ? incidentNodes : undefined }
 }
@@ -112,9 +112,9 @@ export function updateNodeList(
  * Records which nodes respond, and which of them are about to reset themselves. Returns the same object if nothing has
  * changed.
  */
-export function updateOutage(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
+export function updateRespondingNodes(incident: Incident, reading: Partial<NodesAndGuests>, at: string): Incident {
   const { nodes, isSplit = false } = reading
-  if (!isOutage(incident) || incident.state === 'resolved' || !nodes) return incident
+  if (!isClusterOutage(incident) || incident.state === 'resolved' || !nodes) return incident
 
   // A reset is still expected until 20 s after its predicted time, unless stopped HA guests show that it has happened.
   const isResetAhead = (node: string): boolean => {

@@ -16,7 +16,7 @@ import { type HaVerdict, listDeadLrmNodes, protectionOf } from '../../core/evide
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import { indexStoredBlockers } from './failovers.ts'
 import type { Incident } from './incidents.ts'
-import { isOutage } from './outage.ts'
+import { isClusterOutage } from './outage.ts'
 
 type Guest = HaSnapshot['guests'][number]
 
@@ -119,7 +119,7 @@ export function outlookGuestsOfNode(
   incidents: readonly Incident[],
 ): OutlookGuest[] {
   const affected = incidents
-    .filter((incident) => incident.node === node.name || isOutage(incident))
+    .filter((incident) => incident.node === node.name || isClusterOutage(incident))
     .flatMap((incident) => incident.affected)
   const names = new Map(affected.filter(({ isDeleted }) => !isDeleted).map(({ guest, name }) => [guest, name]))
   const downGuests = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))

@@ -40,7 +40,7 @@ import {
 } from './read-partitions.ts'
 
 /** The nodes and guests of a cluster at one moment, with or without quorum. */
-export interface ClusterReading {
+export interface NodesAndGuests {
   isQuorate: boolean
   /** Whether there are responding nodes that can't see each other, which points to a network problem. */
   isSplit: boolean
@@ -100,7 +100,7 @@ export interface ReadingOptions {
 export async function readCluster(
   proxmox: Proxmox,
   { isWanted, checksVisibility, readsHa, haEntries, signals, listing, ...options }: ReadingOptions,
-): Promise<ClusterReading> {
+): Promise<NodesAndGuests> {
   // A partition is a group of nodes that can see each other. There is only one unless the network is split.
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!

@@ -6,23 +6,23 @@
  * `overdue`. While the cluster can't be read, we mark the incident as stale and never resolve it, because missing data
  * doesn't prove a recovery.
  */
-import type { WatchGap } from '../watch/unwatched.ts'
+import type { UncertainPeriod } from '../watch/monitoring-gap.ts'
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
-import { resolveIfOver } from './apply-events.ts'
 import { isGuestProblem } from './effects.ts'
 import { noteGap } from './faults/time-ranges.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
 import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { followsGuests, hasProblem, isOutage, updateNodeList, updateOutage } from './outage.ts'
+import { hasProblem, isClusterOutage, isNodeOrClusterFailure, updateNodeList, updateRespondingNodes } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
-import type { ClusterReading } from './read-cluster.ts'
+import type { NodesAndGuests } from './read-cluster.ts'
+import { resolveIfOver } from './resolve-if-over.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
 
 /** What we know about the cluster apart from its events. */
-export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'cephOutage' | 'haGap' | 'deadLrmNodes'> {
+export interface Observation extends Partial<NodesAndGuests>, Pick<Incident, 'cephOutage' | 'haGap' | 'deadLrmNodes'> {
   /** The current time on the clock that incidents use, in milliseconds. */
   now: number
   /** Since when no node with quorum has responded, in ISO 8601. Not set while one does, or if it's too early to say. */
@@ -33,9 +33,9 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
    * When the watcher's latest poll began, on the wall clock. Only set if the watcher has caught up after any gap, and
    * this observation has all the guests that can be read.
    */
-  lookedAt?: number | undefined
+  completeAsOf?: number | undefined
   /** The latest period in which no watcher was running, as during a restart. */
-  gap?: WatchGap | undefined
+  gap?: UncertainPeriod | undefined
   /** Whether no node at all has responded for several seconds. */
   isUnseen?: boolean
   windows?: readonly OncallMaintenanceWindow[] | undefined
@@ -55,7 +55,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
     next.cephOutage?.key !== cephOutage?.key ||
     next.haGap !== haGap ||
     next.deadLrmNodes?.join() !== deadLrmNodes?.join()
-  if (followsGuests(next) && haveObstaclesChanged) next = { ...next, cephOutage, haGap, deadLrmNodes }
+  if (isNodeOrClusterFailure(next) && haveObstaclesChanged) next = { ...next, cephOutage, haGap, deadLrmNodes }
 
   if (seenAt !== undefined) {
     // Update the guests and nodes from the reading. Never date a change before the incident's newest event.
@@ -63,7 +63,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
     next = updateNodeList(next, 'cutOffNodes', isUnseen ? [] : observation.cutOffNodes)
     next = updateNodeList(next, 'awaitedBoots', observation.awaitedBoots)
-    next = updateOutage(next, observation, at)
+    next = updateRespondingNodes(next, observation, at)
 
     // Only draw conclusions from current data. Missing data must never resolve an incident.
     if (staleSince === undefined) {
@@ -82,12 +82,13 @@ export function refreshIncident(incident: Incident, observation: Observation): I
 export function needsGuests(incident: Incident): boolean {
   if (incident.state === 'resolved') return false
   const hasGuestProblem = incident.problems.filter(isActive).some(isGuestProblem)
-  return followsGuests(incident) || hasGuestProblem || guestsStillDown(incident).length > 0
+  return isNodeOrClusterFailure(incident) || hasGuestProblem || guestsStillDown(incident).length > 0
 }
 
 function markStale(incident: Incident, since: string | undefined): Incident {
   // Don't mark an incident about lost quorum or a lost connection, since it already says as much.
-  const explainsStaleness = isOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
+  const explainsStaleness =
+    isClusterOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
   // Don't mark a power cut either, because its data doesn't come from Proxmox.
   const staleSince = explainsStaleness || isPowerCut(incident) ? undefined : since
   const isUnchanged = (incident.staleSince === undefined) === (staleSince === undefined)

@@ -15,14 +15,14 @@ export const later = (a: string, b: string): string => (msBetween(a, b) > 0 ? b 
 const keptHeadEntries = 150
 const keptTailEntries = 150
 /** How many events of one kind get their own line within `sharedLineWindowMs`. Any others share a line. */
-export const maxOwnLines = 8
+export const maxOwnReplies = 8
 const sharedLineWindowMs = 5 * 60_000
 
 type NewEntry = Pick<TimelineEntry, 'at' | 'event' | 'act' | 'told' | 'verdictIndex'>
 
 export interface AppendOptions {
   /** Makes the event share a line right away. Use this when many of its kind arrive at once. */
-  sharesLine?: boolean
+  sharesReply?: boolean
 }
 
 /** Returns the incident with the entry appended. `left` counts the entries that were dropped from the middle. */
@@ -45,7 +45,7 @@ function findSharedLine(
   timeline: readonly TimelineEntry[],
   { event, at }: NewEntry,
   seq: number,
-  { sharesLine }: AppendOptions,
+  { sharesReply }: AppendOptions,
 ): Pick<TimelineEntry, 'line' | 'crowd'> | undefined {
   if (!event) return undefined
   const similar = timeline.filter(
@@ -55,7 +55,7 @@ function findSharedLine(
   const shared = similar.findLast(({ crowd }) => crowd !== undefined)
   if (shared) return { line: shared.line, crowd: shared.crowd! + 1 }
 
-  const beginsSharedLine = sharesLine || similar.length >= maxOwnLines
+  const beginsSharedLine = sharesReply || similar.length >= maxOwnReplies
   return beginsSharedLine ? { line: seq, crowd: 1 } : undefined
 }
 

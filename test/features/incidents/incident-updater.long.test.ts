@@ -12,7 +12,7 @@ import { createRenderContext } from '../../../src/features/incidents/cards/incid
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
-import { emptyTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
+import { CopyOnWriteTable, emptyTable } from '../../../src/features/watch/copy-on-write.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import { severityOf } from '../../../src/features/watch/severity.ts'
 import type { KnownGuest } from '../../../src/features/watch/state.ts'
@@ -78,7 +78,7 @@ class WatchedInstallation extends Installation {
       posts,
       expectations: async () => [],
       showExpected: async () => {},
-      windows: async () => [],
+      maintenanceWindows: async () => [],
       readCluster: async () => ({ isQuorate: true, isSplit: false, nodes: [], guests: this.guests }),
       pollMs: 2000,
       incidentNow: services.now,
@@ -505,8 +505,8 @@ describe('an incident', () => {
     const dependents = { neighbours: ['nas'], assumedGroups: [], guests: [], hasUnreadGuests: false }
     const { updater, incidents } = installation.process(undefined, {
       severities: { 'storage.lost': 'critical' },
-      windows: async () => windows,
-      async endMutesOfReplacedGuests() {
+      maintenanceWindows: async () => windows,
+      async endMaintenanceOfReplacedGuests() {
         await installation.log.lastPoll()
         windows = [{ ...window, id: 'w1', node: 'pve1' }]
       },
@@ -543,7 +543,7 @@ describe('an incident', () => {
 
   test('names the guests that the watcher knew, even if the cluster cannot be read', async () => {
     const installation = new WatchedInstallation()
-    const inventory = new TableDraft<KnownGuest>(emptyTable)
+    const inventory = new CopyOnWriteTable<KnownGuest>(emptyTable)
     inventory.set('vm:100', { name: 'web', node: 'pve1', isRunning: true })
     inventory.set('vm:101', { name: 'archive', node: 'pve1', isRunning: false })
     inventory.set('vm:102', { name: 'db', node: 'pve2', isRunning: true })
@@ -577,7 +577,7 @@ describe('an incident', () => {
       return result
     }
     const readCluster = vi.fn(() => read('readCluster', { isQuorate: true, isSplit: false, nodes: [], guests: [] }))
-    const { updater } = installation.process(undefined, { readCluster, windows: () => read('windows', []) })
+    const { updater } = installation.process(undefined, { readCluster, maintenanceWindows: () => read('windows', []) })
     const at = new Date(installation.now).toISOString()
     await updater.report([{ kind: 'node.fenced', cluster: 'main', node: 'pve1', key: 'own', severity: 'warning', at }])
 

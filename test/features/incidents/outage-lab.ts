@@ -195,7 +195,7 @@ export class OutageLab {
       at: this.now(),
       watchedMs: this.now() + this.#clockLagMs - beganMs - total,
       gapMs: this.#pollMs + sinceLastPoll,
-      followsUnwatchedTime: sinceLastPoll > 0,
+      followsMonitoringGap: sinceLastPoll > 0,
     }
   }
 
@@ -287,7 +287,7 @@ export class OutageLab {
         wait: async () => 'event',
         loadState: async () => ({ state: this.#lastComparison!.state, revision: 1, lastCursor: this.events.length }),
         lastPolledAt: async () => this.#polledAt,
-        recordLook: async (polledAt) => {
+        markIncidentsUpToDate: async (polledAt) => {
           this.#lookedAt = polledAt
         },
         view: async () => this.#lastComparison?.view,
@@ -298,7 +298,7 @@ export class OutageLab {
       posts: [],
       expectations: async () => [],
       showExpected: async () => {},
-      windows: async () => [],
+      maintenanceWindows: async () => [],
       readCluster: (options) => readCluster(this.proxmox, { ...options, signals: this.signals }),
       startBlockers: this.#startBlockers,
       power: { refresh: async () => {}, listManualNodes: async () => this.manualPowerNodes },

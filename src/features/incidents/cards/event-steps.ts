@@ -26,7 +26,7 @@ export function findStep({ kind, node, guest, to }: IncidentEvent): EventStep | 
  * reply. An end also gets its own reply if something else has happened to its guest in between, such as an error, so
  * that the error isn't the last thing in the thread.
  */
-export function findFirstLine(entry: TimelineEntry, timeline: readonly TimelineEntry[]): number | undefined {
+export function findFirstReplyNumber(entry: TimelineEntry, timeline: readonly TimelineEntry[]): number | undefined {
   const step = findUnsharedStep(entry)
   if (!step) return undefined
   if (!step.isEnd) return entry.line

@@ -2,10 +2,10 @@
  * Renders an incident's chat card, which is shown in channels, in direct messages to on-call users and by
  * `incident show`. The card has three forms:
  *
- * - An open or acknowledged incident shows buttons and its "outlook": what is broken, what will happen automatically,
+ * - An open or acknowledged incident shows buttons and the situation: what is broken, what will happen automatically,
  *   and what the user should do.
  * - A resolved incident shows the outcome and the downtimes.
- * - A notice, which collects events that need no action, shows only a title.
+ * - An informational incident, which collects events that need no action, shows only a title.
  *
  * The result depends only on the stored incident and the reader's language and time zone, so any process can render the
  * same card.
@@ -27,17 +27,18 @@ import {
   type Incident,
   type IncidentEvent,
   isActive,
+  isInformational,
   mainEvent,
   type Notification,
 } from '../incidents.ts'
-import { isOnlyAboutNodes } from '../maintenance.ts'
+import { getMaintenanceWindow, isOnlyAboutNodes } from '../maintenance.ts'
 import { isOpenEnded } from '../oncall/oncall.ts'
-import { findCurrentOutageEvent, followsGuests, isOutage } from '../outage.ts'
+import { findClusterOutageEvent, isClusterOutage, isNodeOrClusterFailure } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups } from './failed-backups.ts'
 import { findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
 import { causeText, formatIsoTime, notificationText, type RenderContext, toMessageEvent } from './incident-lines.ts'
-import { describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
+import { describeSituation, type Situation } from './incident-situation.ts'
 import { incidentTitle, titleWithAck } from './incident-title.ts'
 
 /** The most suggested commands that get a button. Any others only appear in the card's text. */
@@ -45,9 +46,19 @@ const maxCommandButtons = 5
 const maxListedDowntimes = 12
 const maxListedNotifications = 6
 
-/** A sentence of the card's text, or `undefined` to leave it out. Fields with an empty value are left out too. */
+/** A sentence of the card's text, or `undefined` to leave it out. */
 type Sentence = string | undefined
-type CardBody = { sentences: Sentence[]; log: string[]; fields: Field[]; actions: Action[] }
+/** A field of the card. It is left out if it has no value. */
+type OptionalField = Omit<Field, 'value'> & { value: string | undefined }
+
+interface CardBody {
+  sentences: Sentence[]
+  fields: OptionalField[]
+  log: string[]
+  actions: Action[]
+}
+
+const hasValue = (field: OptionalField): field is Field => Boolean(field.value)
 
 /**
  * Renders the card for a chat. It hides the log behind a button, and puts the "What to do" field directly above the
@@ -56,7 +67,9 @@ type CardBody = { sentences: Sentence[]; log: string[]; fields: Field[]; actions
 export function incidentCard(incident: Incident, context: RenderContext): Message {
   const { log, ...card } = wholeIncidentCard(incident, context)
   if (log) {
-    card.actions = [...(card.actions ?? []), commandButton(toShowLine(incident), context.strings.incidents.showLog)]
+    const { actions = [] } = card
+    const showLog = commandButton(toShowLine(incident), context.strings.incidents.showLog)
+    card.actions = [...actions, showLog]
   }
   return moveAdviceLast(card, context)
 }
@@ -68,18 +81,21 @@ export const toShowLine = ({ id }: Incident): string => `incident show ${id}`
  * Rearranges the card so that nothing comes between "What to do" and the buttons. Chats print detail fields after all
  * other fields, so we turn the details into a line of the text instead.
  */
-function moveAdviceLast(card: Message, { strings }: RenderContext): Message {
-  const { next, action } = strings.ha.outlook.labels
+function moveAdviceLast(card: Message, context: RenderContext): Message {
+  const labels = getAdviceLabels(context)
   const { text = '', fields = [] } = card
-  if (!fields.some(({ name }) => name === action)) return card
+  if (!fields.some(({ name }) => name === labels.action)) return card
 
-  const advice = fields.filter(({ name }) => name === next || name === action)
-  const facts = fields.filter((field) => field.weight !== 'detail' && !advice.includes(field))
-  const details = fields
-    .filter(({ weight }) => weight === 'detail')
-    .map(({ name, value }) => `${name}: ${value.replaceAll('\n', '; ')}`)
-  return { ...card, text: `${text}\n${details.join(' · ')}`.trim(), fields: [...facts, ...advice] }
+  const advice = fields.filter(({ name }) => name === labels.next || name === labels.action)
+  const details = fields.filter(({ weight }) => weight === 'detail')
+  const facts = fields.filter((field) => !advice.includes(field) && !details.includes(field))
+
+  const detailsText = details.map(({ name, value }) => `${name}: ${value.replaceAll('\n', '; ')}`).join(' · ')
+  return { ...card, text: `${text}\n${detailsText}`.trim(), fields: [...facts, ...advice] }
 }
+
+/** Returns the labels "What happens next" (`next`) and "What to do" (`action`). */
+const getAdviceLabels = ({ strings }: RenderContext) => strings.ha.outlook.labels
 
 /**
  * Renders every part of the card, including the log, with each detail in a field of its own. `incident show` shows all
@@ -90,7 +106,7 @@ export function wholeIncidentCard(incident: Incident, context: RenderContext): M
   // Attach the event, the incident's ID and its state as structured data for clients of the chat's API.
   const event = mainEvent(incident)
   if (event) card.event = toMessageEvent(event)
-  if (incident.isNotice) return card
+  if (isInformational(incident)) return card
   card.incident = incident.id
   card.incidentState = incident.state
 
@@ -98,57 +114,65 @@ export function wholeIncidentCard(incident: Incident, context: RenderContext): M
   const text = joinSentences([...body.sentences, describeHiddenGuests(incident, context)])
   if (text !== '') card.text = text
   if (body.log.length > 0) card.log = body.log
-  card.fields = body.fields.filter(({ value }) => value)
+  card.fields = body.fields.filter(hasValue)
   if (body.actions.length > 0) card.actions = body.actions
 
   // For a power cut, the text from the UPS shutdown rule replaces ours, and its fields and buttons come first.
   return addPowerCut(card, incident, context)
 }
 
-/** Returns the card's state, which determines its colour. The first rule that applies wins. */
+/** Returns the card's state, which determines its colour. */
 export function incidentCardState(incident: Incident): State {
-  const { state, severity, isNotice, staleSince, problems, hiddenGuests } = incident
-  if (isNotice) return 'info'
-  // If some guests are hidden from our API token, they could still be down, so don't show the incident as green.
-  if (state === 'resolved') return hiddenGuests ? 'warning' : 'ok'
-  if (isOffOnPurpose(incident)) return 'info'
-  // We can't read the cluster or the watcher has stopped, so the problems may have changed without us noticing.
-  if (staleSince !== undefined) return 'stale'
+  if (isInformational(incident)) return 'info'
+  return incident.state === 'resolved' ? chooseResolvedState(incident) : chooseUnresolvedState(incident)
+}
 
-  // An acknowledgement doesn't fix anything, so it doesn't affect the colour. Degraded Ceph data isn't a failure,
-  // because everything is still running.
-  const hasFailure = problems.some((problem) => isActive(problem) && problem.kind !== 'ceph.degraded')
-  return severity === 'critical' && hasFailure ? 'failed' : 'warning'
+/** If some guests are hidden from our API token, they could still be down, so the incident isn't shown as green. */
+const chooseResolvedState = ({ hiddenGuests }: Incident): State => (hiddenGuests ? 'warning' : 'ok')
+
+/** An acknowledgement doesn't fix anything, so it doesn't affect the result. */
+function chooseUnresolvedState(incident: Incident): State {
+  // We can't read the cluster or the watcher has stopped, so the problems may have changed without us noticing.
+  if (incident.staleSince !== undefined) return 'stale'
+  if (isOffOnPurpose(incident)) return 'info'
+
+  // Degraded Ceph data isn't a failure, because everything is still running.
+  const hasFailure = incident.problems.some((problem) => isActive(problem) && problem.kind !== 'ceph.degraded')
+  return incident.severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
 /**
- * Returns whether the incident is only about a node announced as off until further notice, such as a spare. Always
+ * Returns whether the incident is only about a node whose maintenance window has no end, such as a spare. Always
  * `false` while the incident is stale.
  */
 export function isOffOnPurpose(incident: Incident): boolean {
-  const { announced, node, staleSince } = incident
-  if (!announced || node === undefined || staleSince !== undefined) return false
-  return isOpenEnded(announced) && isOnlyAboutNodes(incident, [node])
+  const { node, staleSince } = incident
+  const window = getMaintenanceWindow(incident)
+  if (!window || node === undefined || staleSince !== undefined) return false
+  return isOpenEnded(window) && isOnlyAboutNodes(incident, [node])
 }
 
 function buildOpenBody(incident: Incident, context: RenderContext): CardBody {
   const { previous, cluster } = incident
   const labels = context.strings.incidents.fields
-  const outlookLabels = context.strings.ha.outlook.labels
-  const outlook = describeIncidentOutlook(incident, context)
+  const adviceLabels = getAdviceLabels(context)
+  const situation = describeSituation(incident, context)
 
-  const fields: Field[] = [
+  const fields: OptionalField[] = [
     { name: labels.failedBackups, value: describeFailedBackups(incident, context) },
-    { name: outlookLabels.next, value: outlook.next },
-    { name: outlookLabels.action, value: outlook.action },
+    { name: adviceLabels.next, value: situation.next },
+    { name: adviceLabels.action, value: situation.action },
     ...listResponseFields(incident, context),
   ]
   if (previous) fields.push(asDetail({ name: labels.previous, value: `\`incident show ${previous}\`` }))
   fields.push(asDetail({ name: labels.cluster, value: cluster }))
 
-  const sentences = describeFailure(incident, outlook, context)
-  const log = [...listFaultEvidence(incident), ...listStartErrorLines(incident)]
-  return { sentences, log, fields, actions: listActions(incident, outlook, context) }
+  return {
+    sentences: describeFailure(incident, situation, context),
+    fields,
+    log: [...listFaultEvidence(incident), ...listStartErrorLines(incident)],
+    actions: listActions(incident, situation, context),
+  }
 }
 
 function buildResolvedBody(incident: Incident, context: RenderContext): CardBody {
@@ -169,7 +193,7 @@ function buildResolvedBody(incident: Incident, context: RenderContext): CardBody
 }
 
 /** Returns the text of an unresolved incident's card: what is broken, its likely cause, and any caveats. */
-function describeFailure(incident: Incident, { broken }: IncidentOutlook, context: RenderContext): Sentence[] {
+function describeFailure(incident: Incident, { broken }: Situation, context: RenderContext): Sentence[] {
   const texts = context.strings.incidents
   const { staleSince, problems, timeline } = incident
 
@@ -177,12 +201,12 @@ function describeFailure(incident: Incident, { broken }: IncidentOutlook, contex
   if (staleSince) sentences.push(interpolate(texts.stale, { since: formatIsoTime(staleSince, context) }))
   sentences.push(broken, causeText(findEventToExplain(incident), context))
 
-  // If the failure began while no watcher was running, we only know a range of times. Add that range unless the outlook
+  // If the failure began while no watcher was running, we only know a range of times. Add that range unless the text
   // already mentions it.
   const mentionsStartTime = broken.includes(formatIsoTime(incident.openedAt, context))
   if (!mentionsStartTime) sentences.push(describeUnseenBeginning(incident, context))
 
-  // Mention it if a job, such as a drill, caused more trouble than it had announced, or for longer.
+  // Mention it if a job, such as a drill, caused more trouble than it had predicted, or for longer.
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
   if (unpredicted) sentences.push(interpolate(texts.beyond[unpredicted.why], unpredicted))
 
@@ -196,18 +220,23 @@ function describeFailure(incident: Incident, { broken }: IncidentOutlook, contex
  * Returns the event whose likely cause the card explains. Skips a guest's failed backup, which has Proxmox's reason.
  */
 function findEventToExplain(incident: Incident): IncidentEvent | undefined {
-  if (isOutage(incident)) return findCurrentOutageEvent(incident)
+  if (isClusterOutage(incident)) return findClusterOutageEvent(incident)
   const event = mainEvent(incident)
   return event?.kind === 'backup.failed' && event.guest !== undefined ? undefined : event
 }
 
 /** Returns Proxmox's error lines for the latest failed start of an affected guest that still isn't running. */
 function listStartErrorLines({ timeline, affected }: Incident): string[] {
-  const waiting = new Set(affected.filter(({ state }) => state !== 'running').map(({ guest }) => guest))
-  const isOpenFailure = ({ kind, cause, values, guest = '' }: IncidentEvent): boolean =>
-    // `/start$/` matches the types of start tasks, such as `qmstart` and `vzstart`.
-    waiting.has(guest) && (cause === 'failed-start' || (kind === 'task.failed' && /start$/.test(String(values?.type))))
-  return timeline.findLast(({ event }) => event && isOpenFailure(event))?.event?.raw?.split('\n') ?? []
+  const notRunning = new Set(affected.filter(({ state }) => state !== 'running').map(({ guest }) => guest))
+  const failedStarts = timeline.flatMap(({ event }) => event ?? []).filter(isFailedStart)
+  const latest = failedStarts.findLast(({ guest }) => guest !== undefined && notRunning.has(guest))
+  return latest?.raw?.split('\n') ?? []
+}
+
+function isFailedStart({ kind, cause, values }: IncidentEvent): boolean {
+  // The type of a start task is `qmstart` or `vzstart`, for example.
+  const isStartTask = String(values?.type).endsWith('start')
+  return cause === 'failed-start' || (kind === 'task.failed' && isStartTask)
 }
 
 export const takeOverAction = runAction('incident take')
@@ -215,7 +244,7 @@ export const handOverAction = runAction('page handover')
 export const acceptHandoverAction = runAction('page accept')
 
 /** Returns the buttons for an unresolved incident. */
-function listActions(incident: Incident, { commands }: IncidentOutlook, { strings }: RenderContext): Action[] {
+function listActions(incident: Incident, { commands }: Situation, { strings }: RenderContext): Action[] {
   const { state } = incident
   const actions: Action[] = []
   if (state === 'open') actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
@@ -244,30 +273,34 @@ function describeOutcome(incident: Incident, context: RenderContext): Sentence {
   const { affected } = incident
   const down = guestsStillDown(incident)
   // A user can resolve an incident while guests are still down.
-  if (down.length > 0)
+  if (down.length > 0) {
     return interpolate(leftDown, { guests: joinInSentence(down.map(getGuestName), context.language) })
-  if (!followsGuests(incident)) return undefined
+  }
+  if (!isNodeOrClusterFailure(incident)) return undefined
 
   // Group the guests by what we observed, so we don't claim that a guest responds just because its process runs.
-  const listSighted = (...sightings: ReturnType<typeof findSighting>[]): AffectedGuest[] =>
-    affected.filter((guest) => guest.state === 'running' && sightings.includes(findSighting(guest)))
+  const running = affected.filter(({ state }) => state === 'running')
+  const { answers = [], agentSilent = [] } = Object.groupBy(running, (guest) => findSighting(guest))
+  const withoutSignal = running.filter((guest) => ['started', 'running'].includes(findSighting(guest)))
   const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
   const deleted = affected.filter(({ isDeleted }) => isDeleted)
   return joinSentences([
-    formatGuestSentence(outcome.answers, listSighted('answers'), context),
-    formatGuestSentence(outcome.running, listSighted('started', 'running'), context),
-    formatGuestSentence(outcome.agentSilent, listSighted('agentSilent'), context),
+    formatGuestSentence(outcome.answers, answers, context),
+    formatGuestSentence(outcome.running, withoutSignal, context),
+    formatGuestSentence(outcome.agentSilent, agentSilent, context),
     formatGuestSentence(outcome.stopped, stopped, context),
     formatGuestSentence(outcome.deleted, deleted, context),
   ])
 }
 
-function describeDowntimes(incident: Incident, { strings, language }: RenderContext): Sentence {
-  const longestFirst = incident.affected
-    .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
-    .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
-  if (longestFirst.length === 0) return undefined
+const hasRecovered = (guest: AffectedGuest): guest is AffectedGuest & { downSeconds: number } =>
+  guest.state === 'running' && guest.downSeconds !== undefined
 
+function describeDowntimes(incident: Incident, { strings, language }: RenderContext): Sentence {
+  const recovered = incident.affected.filter(hasRecovered)
+  if (recovered.length === 0) return undefined
+
+  const longestFirst = recovered.toSorted((a, b) => b.downSeconds - a.downSeconds)
   const parts = longestFirst.map((guest) => `${getGuestName(guest)} ${formatGuestDowntime(guest, incident)}`)
   return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(parts, language, maxListedDowntimes) })
 }
@@ -284,22 +317,24 @@ function describeFirstAck(incident: Incident, context: RenderContext): Sentence 
  * Returns the fields about the response to the incident: who is handling it, which maintenance window covers it, and
  * who was notified. Fields wrapped in `asDetail` are shown last and in small print.
  */
-function listResponseFields(incident: Incident, context: RenderContext): Field[] {
+function listResponseFields(incident: Incident, context: RenderContext): OptionalField[] {
   const labels = context.strings.incidents.fields
   const state = { name: labels.state, value: describeState(incident, context) }
+  return [
+    incident.state === 'open' ? asDetail(state) : state,
+    { name: labels.handover, value: describePendingHandover(incident, context) },
+    { name: labels.maintenance, value: describeMaintenance(incident, context) },
+    buildNotifiedField(incident, context),
+  ]
+}
+
+function buildNotifiedField(incident: Incident, context: RenderContext): Field {
   const notifications = listNewestNotifications(incident)
   const value = notifications.map((notification) => notificationText(notification, context)).join('\n')
   // Show this field prominently during a power cut, because the channel needs to see whether anyone was woken up before
   // the cluster shuts down.
-  const notified = isPowerCut(incident)
-    ? buildOncallField(incident, value, context)
-    : asDetail({ name: labels.told, value })
-  return [
-    incident.state === 'open' ? asDetail(state) : state,
-    { name: labels.handover, value: describePendingHandover(incident, context) },
-    { name: labels.announced, value: describeMaintenance(incident, context) },
-    notified,
-  ]
+  if (isPowerCut(incident)) return buildOncallField(incident, value, context)
+  return asDetail({ name: context.strings.incidents.fields.notified, value })
 }
 
 /** Describes the incident's state for cards and tables, such as `acknowledged by ana until …`. */
@@ -307,9 +342,8 @@ export function describeState({ state, ack, resolved, lastAt }: Incident, contex
   const { isOpen, isAcknowledged, isResolved, isRecovered } = context.strings.incidents
   if (state === 'resolved') {
     const at = formatIsoTime(resolved?.at ?? lastAt, context)
-    return resolved?.by
-      ? interpolate(isResolved, { who: context.nameOf(resolved.by), at })
-      : interpolate(isRecovered, { at })
+    if (!resolved?.by) return interpolate(isRecovered, { at })
+    return interpolate(isResolved, { who: context.nameOf(resolved.by), at })
   }
   if (state === 'open' || !ack) return isOpen
   return interpolate(isAcknowledged, { who: context.nameOf(ack.by), until: formatIsoTime(ack.until, context) })
@@ -324,13 +358,15 @@ export function describePendingHandover(incident: Incident, context: RenderConte
   return interpolate(context.strings.incidents.pendingHandover, values)
 }
 
-function describeMaintenance({ announced: window }: Incident, context: RenderContext): string {
-  if (!window) return ''
-  const texts = context.strings.incidents
+function describeMaintenance(incident: Incident, context: RenderContext): string | undefined {
+  const window = getMaintenanceWindow(incident)
+  if (!window) return undefined
+
+  const { incidents: texts, hosts } = context.strings
   const { id, why } = window
-  const until = isOpenEnded(window) ? context.strings.hosts.spare.untilBack : formatIsoTime(window.until, context)
-  const values = { id, until }
-  return why === undefined ? interpolate(texts.announced, values) : interpolate(texts.announcedWhy, { ...values, why })
+  const until = isOpenEnded(window) ? hosts.spare.untilBack : formatIsoTime(window.until, context)
+  if (why === undefined) return interpolate(texts.inMaintenance, { id, until })
+  return interpolate(texts.inMaintenanceWhy, { id, until, why })
 }
 
 /** Returns the most recent notifications, keeping only the latest result for each recipient and method. */

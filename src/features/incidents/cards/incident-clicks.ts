@@ -24,7 +24,7 @@ import { isPowerCut } from '../power-cut.ts'
 import { mayClick, requireClickRight } from './click-rights.ts'
 import { acceptHandoverAction, handOverAction, takeOverAction, toShowLine } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
-import { describeIncidentOutlook } from './incident-outlook.ts'
+import { describeSituation } from './incident-situation.ts'
 import { incidentTitle } from './incident-title.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
@@ -153,7 +153,7 @@ async function answerQuestion(
 function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
   if (incident.state === 'resolved') return command === failbackLineOf(incident)
 
-  const { commands } = describeIncidentOutlook(incident, createRenderContext(services.strings, services.access, locale))
+  const { commands } = describeSituation(incident, createRenderContext(services.strings, services.access, locale))
   return commands.some(({ line }) => line === command)
 }
 

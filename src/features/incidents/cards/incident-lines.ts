@@ -61,22 +61,31 @@ export const formatIsoTime = (at: string, context: RenderContext): string => tim
 
 const maxLogLines = 50
 
-/**
- * Builds the thread replies in which `entries` appear. An entry may share its reply with earlier entries, so `line`
- * identifies the reply, and posting the same `line` again updates it.
- */
-export function threadLines(
+/** A reply in an incident's thread. A burst of similar events, such as the recovery of 50 guests, shares one. */
+export interface ThreadReply {
+  /** Identifies the reply within its thread. Posting the same number again edits it. */
+  number: number
+  message: Message
+  /** The latest of the timeline entries that the reply shows. */
+  newestEntry: TimelineEntry
+  isShared: boolean
+}
+
+/** Builds the thread replies in which `entries` appear. An entry may share its reply with earlier entries. */
+export function buildThreadReplies(
   incident: Incident,
   entries: readonly TimelineEntry[],
   context: RenderContext,
-): { line: number; message: Message; order: number }[] {
-  const lineNumbers = [...new Set(entries.map(({ line }) => line))]
-  return lineNumbers.flatMap((line) => {
-    const lineEntries = incident.timeline.filter((entry) => entry.line === line)
-    const newest = lineEntries.at(-1)
+): ThreadReply[] {
+  const numbers = [...new Set(entries.map(({ line }) => line))]
+  return numbers.flatMap((number) => {
+    const replyEntries = incident.timeline.filter((entry) => entry.line === number)
+    const newestEntry = replyEntries.at(-1)
     // Skip the first event of a notice (a card for events that need no action), since the card already shows it.
-    if (!newest || (incident.isNotice && newest.seq === 1)) return []
-    return [{ line, message: buildLineMessage(incident, lineEntries, context), order: newest.seq }]
+    if (!newestEntry || (incident.isNotice && newestEntry.seq === 1)) return []
+
+    const message = buildLineMessage(incident, replyEntries, context)
+    return [{ number, message, newestEntry, isShared: newestEntry.crowd !== undefined }]
   })
 }
 

@@ -11,12 +11,12 @@ import { cephTitle, isCephIncident } from '../ceph-card.ts'
 import { faultIncidentTitle, isFaultIncident } from '../faults/fault-card.ts'
 import { formatSpan, listProblemPeriods } from '../faults/time-ranges.ts'
 import { type AffectedGuest, type Incident, isActive, mainEvent, type TimeSpan } from '../incidents.ts'
-import { cephOutageOf, findCurrentOutageEvent, isOutage } from '../outage.ts'
+import { cephOutageOf, findClusterOutageEvent, isClusterOutage } from '../outage.ts'
 import { msBetween } from '../timeline.ts'
 import { findLeadingEvent, listStillAffected } from './current-events.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import { affectedTitle, eventText, plural, type RenderContext } from './incident-lines.ts'
-import { describeFailedNode } from './incident-outlook.ts'
+import { describeFailedNode } from './incident-situation.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
 /**
@@ -51,7 +51,7 @@ export function incidentTitle(incident: Incident, context: RenderContext): strin
   if (isFaultIncident(incident)) return faultIncidentTitle(incident, context)
   if (incident.state === 'resolved') return buildResolvedTitle(incident, line, context)
   if (event?.kind === 'node.lost') return buildNodeTitle(incident, line, context)
-  if (isOutage(incident)) return buildOutageTitle(incident, context)
+  if (isClusterOutage(incident)) return buildOutageTitle(incident, context)
 
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
@@ -84,7 +84,7 @@ function buildResolvedTitle(incident: Incident, line: string, context: RenderCon
  * event that describes the current state.
  */
 function buildOutageTitle(incident: Incident, context: RenderContext): string {
-  const event = findCurrentOutageEvent(incident)
+  const event = findClusterOutageEvent(incident)
   const line = event ? eventText(event, incident, context) : incident.subject
   const down = guestsStillDown(incident)
   if (down.length === 0) return line

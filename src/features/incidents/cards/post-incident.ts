@@ -3,18 +3,18 @@
  * entries in its timeline. Call `postIncident` after storing a change to an incident.
  *
  * Posting is idempotent. The outbox posts one message per key and edits that message from then on, and our keys depend
- * only on the incident, the channel and the reply's `line` number in the thread. If two processes race, the outbox
- * keeps the message with the higher `order`.
+ * only on the incident, the channel and the reply's number in the thread. If two processes race, the outbox keeps the
+ * message with the later stage, which we derive from the incident's version or the reply's newest entry.
  */
-import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
+import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import type { Target } from '../../../core/message.ts'
 import type { IncidentStore } from '../incident-store.ts'
-import type { Incident, TimelineEntry } from '../incidents.ts'
+import type { Incident } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
-import { findFirstLine, isImplied } from './event-steps.ts'
+import { findFirstReplyNumber, isImplied } from './event-steps.ts'
 import { incidentCard } from './incident-card.ts'
-import { type RenderContext, threadLines } from './incident-lines.ts'
+import { buildThreadReplies, type RenderContext, type ThreadReply } from './incident-lines.ts'
 
 /** A channel in which a cluster's incidents are posted, with the language and time zone to render them in. */
 export interface IncidentChannel {
@@ -22,51 +22,69 @@ export interface IncidentChannel {
   renderContext: RenderContext
 }
 
+interface PostOptions {
+  /** The channels to post in. */
+  posts: readonly IncidentChannel[]
+  outbox: Outbox
+  store: IncidentStore
+}
+
 /** Posts or updates the incident's card in every channel, along with replies for the timeline entries not yet shown. */
-export async function postIncident(
-  incident: Incident,
-  { posts: channels, outbox, store }: { posts: readonly IncidentChannel[]; outbox: Outbox; store: IncidentStore },
-): Promise<void> {
-  const lastPostedSeq = await store.shownUpTo(incident.id)
-  const newEntries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
-  // Only the buttons of a power cut need the cluster to be stored with the card. Other buttons get it from the
-  // incident.
-  const cluster = findButtonCluster(incident)
-  const audience = { cluster: incident.cluster }
+export async function postIncident(incident: Incident, options: PostOptions): Promise<void> {
+  const { posts: channels, outbox, store } = options
+  const lastShownEntry = await store.shownUpTo(incident.id)
+  const newEntries = incident.timeline.filter(({ seq }) => seq > lastShownEntry)
 
   for (const channel of channels) {
-    const { target, renderContext } = channel
-    const message = incidentCard(incident, renderContext)
     // Queue the card first, because the replies go into its thread.
-    await outbox.put({ key: cardKey(incident.id, target), target, cluster, audience, message, order: incident.version })
-    for (const reply of buildReplies(incident, newEntries, channel)) await outbox.put({ ...reply, audience })
+    const card = buildMainCard(incident, channel)
+    await outbox.put(card)
+
+    for (const reply of buildThreadReplies(incident, newEntries, channel.renderContext)) {
+      if (!isRedundant(reply)) await outbox.put(buildReplyCard(incident, card, reply))
+    }
   }
 
   // Do this last. After a crash above, the incident is still marked as not shown, so a worker posts it again.
   await store.markShown(incident)
 }
 
-/** Builds the outbox items for the thread replies that report these timeline entries in one channel. */
-function buildReplies(incident: Incident, entries: TimelineEntry[], { target, renderContext }: IncidentChannel) {
-  const thread = cardKey(incident.id, target)
-  return threadLines(incident, entries, renderContext).flatMap(({ line, message, order }) => {
-    // A burst of similar events, such as the recovery of 50 guests, shares one `line` number and therefore one reply,
-    // which is edited as more events arrive.
-    const entry = entries.findLast((candidate) => candidate.line === line)!
-    const isSharedLine = entry.crowd !== undefined
-    // Skip a reply that another one implies, such as "A vote is back" next to "pve1 is back". The timeline keeps it.
-    if (entry.event && !isSharedLine && isImplied(entry.event)) return []
+function buildMainCard(incident: Incident, { target, renderContext }: IncidentChannel): Card {
+  return {
+    key: cardKey(incident.id, target),
+    target,
+    // Only the buttons of a power cut need the cluster to be stored with the card. Others get it from the incident.
+    cluster: findButtonCluster(incident),
+    audience: { cluster: incident.cluster },
+    message: incidentCard(incident, renderContext),
+    order: incident.version,
+  }
+}
 
-    const reply: Reply = { ...message, thread }
+/**
+ * Returns whether another reply implies this one, as "pve1 is back" implies "A vote is back". The timeline still keeps
+ * its entry.
+ */
+function isRedundant({ newestEntry, isShared }: ThreadReply): boolean {
+  return !isShared && newestEntry.event !== undefined && isImplied(newestEntry.event)
+}
 
-    // Give the start and end of one process the same topic, so that "pve1 is fenced" replaces "Fencing pve1" in the
-    // chat.
-    const firstLine = findFirstLine(entry, incident.timeline)
-    if (firstLine !== undefined) reply.topic = `${thread}.${firstLine}`
+function buildReplyCard(incident: Incident, mainCard: Card, reply: ThreadReply): Card {
+  const thread = mainCard.key
+  const message: Reply = { ...reply.message, thread }
 
-    const key = `${thread}.${line}`
-    // A reply's `order` is the `seq` of its newest entry, so an edit always wins over an earlier version.
-    return routeReply({ key, target, thread, message: reply, order: CardStage.final + order })
+  // Give the start and end of one process the same topic, so that "pve1 is fenced" replaces "Fencing pve1" in the chat.
+  const firstNumber = findFirstReplyNumber(reply.newestEntry, incident.timeline)
+  if (firstNumber !== undefined) message.topic = `${thread}.${firstNumber}`
+
+  return routeReply({
+    key: `${thread}.${reply.number}`,
+    target: mainCard.target,
+    thread,
+    audience: mainCard.audience,
+    message,
+    // Entries are numbered in sequence, so an edit for a newer entry always wins over an earlier state of the reply.
+    order: CardStage.final + reply.newestEntry.seq,
   })
 }
 

@@ -8,7 +8,7 @@ import { interpolate } from '../../../core/language.ts'
 import { type Action, runAction } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { type AffectedGuest, type Incident, isActive } from '../incidents.ts'
-import { followsGuests } from '../outage.ts'
+import { isNodeOrClusterFailure } from '../outage.ts'
 
 /** A guest that was running on `from` when the incident began, and was last seen on a different `node`. */
 export interface DisplacedGuest extends AffectedGuest {
@@ -21,7 +21,7 @@ const isDisplaced = (guest: AffectedGuest): guest is DisplacedGuest =>
 
 /** Lists the guests that a node or cluster failure has displaced. In other incidents, any move was intentional. */
 export const listDisplacedGuests = (incident: Incident): DisplacedGuest[] =>
-  followsGuests(incident) ? incident.affected.filter(isDisplaced) : []
+  isNodeOrClusterFailure(incident) ? incident.affected.filter(isDisplaced) : []
 
 export const failbackLineOf = ({ id }: Incident): string => `ha failback ${id}`
 

@@ -18,7 +18,7 @@ import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest-sentences.ts'
 import { affectedTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
-import type { IncidentOutlook } from '../cards/incident-outlook.ts'
+import type { Situation } from '../cards/incident-situation.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
 import type { Incident } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
@@ -147,7 +147,7 @@ export function describeNamedCauses(faults: readonly FaultProblem[], context: Re
 }
 
 /** Returns what is broken, what happens next and what to do, for the chat message of an open incident. */
-export function faultIncidentOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+export function faultIncidentOutlook(incident: Incident, context: RenderContext): Situation {
   const active = activeFaultsOf(incident)
   const outlook = faultOutlook(active, context)
 
@@ -185,7 +185,7 @@ export function describeGuestFaults(
   ])
 }
 
-export function faultOutlook(faults: readonly FaultProblem[], context: RenderContext): Omit<IncidentOutlook, 'broken'> {
+export function faultOutlook(faults: readonly FaultProblem[], context: RenderContext): Omit<Situation, 'broken'> {
   const texts = faultTexts[context.language]
   return {
     next: joinSentences([
@@ -271,12 +271,9 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
   return joinSentences(sentences)
 }
 
-function listCommands(
-  faults: readonly FaultProblem[],
-  { strings, language }: RenderContext,
-): IncidentOutlook['commands'] {
+function listCommands(faults: readonly FaultProblem[], { strings, language }: RenderContext): Situation['commands'] {
   const texts = faultTexts[language]
-  const toRemedy = (problem: FaultProblem): IncidentOutlook['commands'][number] => {
+  const toRemedy = (problem: FaultProblem): Situation['commands'][number] => {
     const [type, vmid] = problem.fault.guest.split(':')
     const guest = getGuestName(problem.fault)
     if (isSilenceEvent(problem)) {

@@ -7,7 +7,7 @@
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
-import type { WatchGap } from '../../watch/unwatched.ts'
+import type { UncertainPeriod } from '../../watch/monitoring-gap.ts'
 import type { AffectedGuest, Incident, TimeSpan } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
 
@@ -26,7 +26,7 @@ const texts = defineTexts({
 type History = Pick<Incident, 'timeline' | 'gaps'>
 
 /** Records a gap in monitoring that overlaps the incident. Returns the same object if there is nothing new. */
-export function noteGap(incident: Incident, gap: WatchGap | undefined): Incident {
+export function noteGap(incident: Incident, gap: UncertainPeriod | undefined): Incident {
   const { gaps = [], openedAt } = incident
   if (!gap || gap.untilMs < Date.parse(openedAt)) return incident
   if (gaps.some(({ fromMs, untilMs }) => fromMs === gap.fromMs && untilMs === gap.untilMs)) return incident
@@ -36,7 +36,7 @@ export function noteGap(incident: Incident, gap: WatchGap | undefined): Incident
 }
 
 /** Returns the recorded gaps, and those that events tell of. An event can end an incident before any is recorded. */
-function listGaps({ timeline, gaps = [] }: History): WatchGap[] {
+function listGaps({ timeline, gaps = [] }: History): UncertainPeriod[] {
   const eventGaps = timeline.flatMap(({ event }) => {
     const fromMs = event?.values?.unwatchedSinceMs
     return event && typeof fromMs === 'number' ? { fromMs, untilMs: Date.parse(event.at) } : []

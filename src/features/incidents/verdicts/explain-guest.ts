@@ -34,7 +34,7 @@ import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
-import { isOutage } from '../outage.ts'
+import { isClusterOutage } from '../outage.ts'
 import { describeAct, isUnderWay, readOwnActs } from '../own-acts.ts'
 import { type ClusterSituation, describeGuest, type ExplainedGuest } from './guest-card.ts'
 import { severeReasons } from './guest-headline.ts'
@@ -121,7 +121,7 @@ async function explainSubject(
 
 /** Returns the guest's node if an open incident about that node lists the guest as down. */
 function findLostNode(incidents: readonly Incident[], { sid, guest }: WhyFacts): string | undefined {
-  const isAboutNode = (incident: Incident): boolean => incident.node === guest?.node || isOutage(incident)
+  const isAboutNode = (incident: Incident): boolean => incident.node === guest?.node || isClusterOutage(incident)
   const downGuests = incidents.filter(isAboutNode).flatMap(guestsStillDown)
   return downGuests.some((affected) => affected.guest === sid) ? guest?.node : undefined
 }

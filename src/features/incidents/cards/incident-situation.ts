@@ -1,6 +1,6 @@
 /**
- * Builds the "outlook" in an open incident's chat message: what is broken, what happens next, and what users should do.
- * `describeIncidentOutlook` picks the variant for a power cut, Ceph, a guest fault, a cluster outage, a failed node or
+ * Describes the situation in an open incident's chat message: what is broken, what happens next, and what users should
+ * do. `describeSituation` picks the variant for a power cut, Ceph, a guest fault, a cluster outage, a failed node or
  * anything else.
  *
  * The text depends on what Proxmox does automatically. After a node fails, HA fences it (waits until it must be off)
@@ -19,7 +19,7 @@ import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { findStoredRecovery } from '../failovers.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
 import { type AffectedGuest, type Incident, type IncidentEvent, mainEvent } from '../incidents.ts'
-import { findResetNodes, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
+import { findResetNodes, hasProblem, isClusterOutage, isNodeOrClusterFailure, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
 import { listCurrentEvents, listStillAffected } from './current-events.ts'
 import { adviseOnDownGuests, adviseOnGuest, groupDownGuests, lastKnownNode } from './down-guests.ts'
@@ -33,7 +33,7 @@ import { describeStorageLoss } from './storage-loss.ts'
 const fencingWaitSeconds = 60
 
 /** What an incident means for users. The parts are shown in this order, and empty ones are left out. */
-export interface IncidentOutlook {
+export interface Situation {
   /** What is broken for users. */
   broken: string
   /** What happens next automatically, and when. */
@@ -44,13 +44,13 @@ export interface IncidentOutlook {
   commands: { line: string; label: string }[]
 }
 
-export function describeIncidentOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+export function describeSituation(incident: Incident, context: RenderContext): Situation {
   const powerCut = readPowerCutCard(incident, context)
   if (powerCut) return { broken: powerCut.text, next: '', action: '', commands: [] }
   if (isCephIncident(incident)) return cephOutlook(incident, context)
   if (isFaultIncident(incident)) return faultIncidentOutlook(incident, context)
 
-  const outlook = isOutage(incident) ? describeOutage(incident, context) : describeFailure(incident, context)
+  const outlook = isClusterOutage(incident) ? describeOutage(incident, context) : describeFailure(incident, context)
   // Add buttons that show the screens of VMs that may not have booted properly.
   const screens = listScreenCommands(listGuestsToLookAt(incident), context.language, incident.affected.length)
   return { ...outlook, commands: [...outlook.commands, ...screens] }
@@ -65,11 +65,11 @@ function listGuestsToLookAt(incident: Incident): AffectedGuest[] {
 
   const troubled = guestsStillDown(incident).filter(({ trouble }) => trouble && trouble.kind !== 'unlisted')
   const isInDoubt = (guest: AffectedGuest): boolean =>
-    !followsGuests(incident) || ['started', 'agentSilent'].includes(findSighting(guest))
+    !isNodeOrClusterFailure(incident) || ['started', 'agentSilent'].includes(findSighting(guest))
   return [...troubled, ...incident.affected.filter((guest) => guest.state === 'running' && isInDoubt(guest))]
 }
 
-function describeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeFailure(incident: Incident, context: RenderContext): Situation {
   // Don't give the advice for a lost node if it has been removed from the cluster, since it can't be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const { node } = incident
@@ -108,7 +108,7 @@ export function describeFailedNode(incident: Incident): OutlookNode {
   return { name: node!, state, offlineSeconds, isOff: wasShutDown, isCutOff: incident.cutOffNodes?.includes(node!) }
 }
 
-function describeNodeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeNodeFailure(incident: Incident, context: RenderContext): Situation {
   const { incidents, ha } = context.strings
   const node = describeFailedNode(incident)
   const isOnline = node.state === 'online'
@@ -139,7 +139,7 @@ function describeGuestsWithQuorum(
   incident: Incident,
   offline: readonly OutlookNode[],
   context: RenderContext,
-): IncidentOutlook {
+): Situation {
   const { incidents, ha } = context.strings
   const offlineNames = offline.map(({ name }) => name)
   const cutOffNodes = offline.filter(({ isCutOff }) => isCutOff)
@@ -198,7 +198,7 @@ function describeNodes(
   })
 }
 
-function describeOutage(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeOutage(incident: Incident, context: RenderContext): Situation {
   if (hasProblem(incident, 'unseen')) return describeUnreachableCluster(incident, context)
 
   const missing = (incident.outage?.nodes ?? []).filter(({ answers }) => !answers).map(({ name }) => name)
@@ -211,7 +211,7 @@ function describeOutage(incident: Incident, context: RenderContext): IncidentOut
 }
 
 /** Builds the outlook for a cluster that we can't read. It has no buttons, because commands need a responding node. */
-function describeUnreachableCluster(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeUnreachableCluster(incident: Incident, context: RenderContext): Situation {
   const { advice, errors, outage } = context.strings.incidents
   const { next, action } = advice['cluster.unseen']
 
@@ -234,7 +234,7 @@ function describeUnreachableCluster(incident: Incident, context: RenderContext):
   return { broken, next, action, commands: [] }
 }
 
-function describeLostQuorum(incident: Incident, missing: readonly string[], context: RenderContext): IncidentOutlook {
+function describeLostQuorum(incident: Incident, missing: readonly string[], context: RenderContext): Situation {
   const { advice, outage } = context.strings.incidents
   const { resetting = [], isSplit = false } = incident.outage ?? {}
   const broken = joinSentences([
@@ -276,7 +276,7 @@ const formatNodeSentence = (
   nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: joinInSentence(nodes, context.language) })
 
 /** Returns a button for a harmless command: `wake`, `recover` or `start`. Other commands only appear in the text. */
-function createButton(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {
+function createButton(line: string, { affected }: Incident, { strings }: RenderContext): Situation['commands'] {
   const { start, powerOn, staysDown } = strings.incidents
   const [type, verb, subject = ''] = line.split(' ')
   if (verb === 'wake') return [{ line, label: interpolate(powerOn, { node: subject }) }]
@@ -289,7 +289,7 @@ function createButton(line: string, { affected }: Incident, { strings }: RenderC
 }
 
 /** Builds the outlook for any other incident, using the standard advice for each kind of its current problems. */
-function describeStandardAdvice(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeStandardAdvice(incident: Incident, context: RenderContext): Situation {
   const { backUp, affected } = context.strings.incidents
   const groups = [...Map.groupBy(listEventsToAdviseOn(incident), findAdviceTopic).values()]
   const advice = groups.flatMap((events) => {
