@@ -2,8 +2,8 @@
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openClients } from '../../src/chat/slack/clients.ts'
+import { threadKey } from '../../src/chat/slack/location.ts'
 import { RateLimiter } from '../../src/chat/slack/pace.ts'
-import { threadKey } from '../../src/chat/slack/place.ts'
 import { SlackSender } from '../../src/chat/slack/sender.ts'
 import { CardStage } from '../../src/core/cards/outbox.ts'
 import { Secret } from '../../src/core/secret.ts'
@@ -46,7 +46,10 @@ async function startJob(sender: ChatSender, place: { target: string; thread?: st
 
   const show = async (title: string, state: 'running' | 'ok', order: number): Promise<void> => {
     await outbox.put({ key: 'c-1', ...place, order, message: { title, state, job: 'j-1' } })
-    await until(async () => (await cards.lanes(sender.platform)).length === 0, `the delivery of "${title}"`)
+    await until(
+      async () => (await cards.listWaitingThreads(sender.platform)).length === 0,
+      `the delivery of "${title}"`,
+    )
   }
   await show('Backing up', 'running', CardStage.running)
   return () => show('Backed up', 'ok', CardStage.final)

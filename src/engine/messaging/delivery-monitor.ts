@@ -47,15 +47,15 @@ export class DeliveryMonitor {
     return [...this.#waiting.values()].some((waiting) => waiting.sentCountWhenOverdue === sentCount)
   }
 
-  /** Updates the waiting messages from the outbox's lanes. A lane holds unsent cards that must appear in order. */
+  /** Updates the waiting messages from the outbox's threads that have unsent cards. */
   async check(): Promise<void> {
     const stillWaiting = new Map<string, WaitingMessage>()
-    for (const lane of await this.#cards.lanes(this.platform)) {
-      const card = await this.#findRequiredCard(lane)
+    for (const threadId of await this.#cards.listWaitingThreads(this.platform)) {
+      const card = await this.#findRequiredCard(threadId)
       if (!card) continue
 
       // Include the last sent version in the ID, so that each delivery restarts the timer. A card that changes often is
-      // always in its lane, even though its updates are getting through.
+      // always waiting, even though its updates are getting through.
       const id = `${card.key} ${card.sent}`
       const waiting = this.#waiting.get(id) ?? { target: card.target, sinceMs: this.#now() }
       const isOverdue = this.#now() - waiting.sinceMs >= overdueAfterMs
@@ -66,11 +66,11 @@ export class DeliveryMonitor {
   }
 
   /**
-   * Returns the lane's first card that isn't just a progress update. We delay those on purpose while the platform is
-   * busy.
+   * Returns the thread's first unsent card that isn't just a progress update. We delay those on purpose while the
+   * platform is busy.
    */
-  async #findRequiredCard(lane: string): Promise<StoredCard | undefined> {
-    for (const key of await this.#cards.listWaiting(lane)) {
+  async #findRequiredCard(threadId: string): Promise<StoredCard | undefined> {
+    for (const key of await this.#cards.listWaiting(threadId)) {
       const card = await this.#cards.get(key)
       if (card && !isProgressEdit(card)) return card
     }

@@ -1,10 +1,10 @@
 /**
  * Delivers the cards in the outbox to one chat platform. The bot calls `startDelivery` once for each platform.
  *
- * Cards that must appear in order, such as those of one thread, form a "lane". One BullMQ job works through each lane:
- * it takes the first card, posts or edits its message, marks it as sent, and continues with the next. After an error,
- * the lane is retried with a backoff. A rate limit makes the lane wait, but rate-limited progress edits are skipped so
- * that results can overtake them.
+ * The cards of a thread must appear in order, so one BullMQ job works through each thread: it takes the first unsent
+ * card, posts or edits its message, marks it as sent, and continues with the next. After an error, the job is retried
+ * with a backoff. A rate limit makes the thread wait, but rate-limited progress edits are skipped so that results can
+ * overtake them.
  *
  * A process can die after the platform has accepted a post but before we have stored the message ID. So we first mark
  * the card as `posting`, and the next attempt asks the sender to search for the message before posting another.
@@ -20,7 +20,14 @@ import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
-import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
+import {
+  type BullOutbox,
+  type CardStore,
+  type DeliveryJobData,
+  deliveryQueue,
+  type StoredCard,
+  threadIdOf,
+} from './outbox.ts'
 
 /**
  * Sends cards to one chat platform. `isRetry` means that an earlier attempt may have succeeded, so the sender must
@@ -28,14 +35,17 @@ import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard
  */
 export interface ChatSender {
   readonly platform: string
-  /** Posts a card and returns the platform's message ID. A retry's search ignores messages up to `card.replaced`. */
-  post(card: StoredCard, isRetry: boolean, threadRoot: string | undefined): Promise<string>
+  /**
+   * Posts a card and returns the platform's message ID. A retry's search ignores messages up to `card.replaced`.
+   * @param threadRootId the ID of the message that starts the card's thread
+   */
+  post(card: StoredCard, isRetry: boolean, threadRootId: string | undefined): Promise<string>
   /** Edits the card's message. Returns the message's new ID if it has changed. */
-  edit(card: StoredCard, posted: string, threadRoot: string | undefined): Promise<void> | Promise<string>
+  edit(card: StoredCard, messageId: string, threadRootId: string | undefined): Promise<void> | Promise<string>
   /** Uploads the files of a posted card, on platforms that can't send them together with the text. */
-  attach?(card: StoredCard, posted: string, isRetry: boolean): Promise<void>
+  attach?(card: StoredCard, messageId: string, isRetry: boolean): Promise<void>
   /** Returns the URL of a posted card, or `undefined` if only one user can see it. */
-  linkTo?(posted: string): Promise<string | undefined>
+  linkTo?(messageId: string): Promise<string | undefined>
   /** Called if the platform permanently rejects a post. The bot reports it elsewhere, or an alert could go unseen. */
   onRefused?(card: StoredCard, reason: string): Promise<void>
 }
@@ -57,16 +67,17 @@ export interface DeliveryOptions {
 const sweepIntervalMs = 5_000
 const maxParallelDeliveries = 50
 
-/** The data of a delivery job: either a lane with unsent cards, or the key of a card whose files need uploading. */
-type Delivery = { lane: string } | { filesOf: string }
-/** `progress-throttled` means that the only cards left in the lane are rate-limited progress edits. */
-type Outcome = { kind: 'done' } | { kind: 'throttled' | 'progress-throttled'; retryAfterMs: number }
-type SendFailure = { kind: 'throttled'; retryAfterMs: number } | { kind: 'gone'; reason: string }
-type SendResult = { kind: 'done' } | SendFailure
+type Done = { kind: 'done' }
+type RateLimited = { kind: 'throttled'; retryAfterMs: number }
+/** The platform will never accept the call, for example because the message or its channel was deleted. */
+type Rejected = { kind: 'gone'; reason: string }
+/** The only cards left in the thread are rate-limited progress edits. */
+type OnlyProgressLeft = { kind: 'only-progress-left'; retryAfterMs: number }
 
-export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
+export function startDelivery(options: DeliveryOptions): Worker<DeliveryJobData> {
   const { cards, sender, log, outbox, tempo = 1 } = options
-  const processor = (job: Job<Delivery>, token?: string) => runDelivery(job, token, options)
+  const delivery = new Delivery(options)
+  const processor = (job: Job<DeliveryJobData>, lockToken?: string) => delivery.run(job, lockToken)
   const worker = startQueueWorker(deliveryQueue(sender.platform), options, processor, {
     concurrency: maxParallelDeliveries,
     settings: { backoffStrategy: (attempts) => backoffMs(attempts) / tempo },
@@ -76,180 +87,224 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
     log.warn({ ...job?.data, error: error.message }, 'delivery failed, will be tried again'),
   )
 
-  // Regularly queue every open lane. A crash between storing a card and queueing its delivery would otherwise strand
-  // it.
+  // Regularly queue every thread with unsent cards. A crash between storing a card and queueing its delivery would
+  // otherwise strand it.
   const sweeping = options.loops.start({ name: 'redelivery', intervalMs: sweepIntervalMs }, async () => {
-    for (const lane of await cards.lanes(sender.platform)) await outbox.queueLane(lane)
+    for (const threadId of await cards.listWaitingThreads(sender.platform)) await outbox.queueDelivery(threadId)
   })
   worker.on('closing', () => void sweeping.stop())
 
   return worker
 }
 
-async function runDelivery(job: Job<Delivery>, token: string | undefined, options: DeliveryOptions): Promise<void> {
-  const { data } = job
-  const outcome = await ('lane' in data ? deliverLane(data.lane, options) : deliverFiles(data.filesOf, job, options))
-  if (outcome.kind === 'done') return
+/** Runs the delivery jobs of one platform. All progress is kept in Redis, so any process can continue a job. */
+class Delivery {
+  readonly #options: DeliveryOptions
+  readonly #cards: CardStore
+  readonly #sender: ChatSender
 
-  await job.moveToDelayed(Date.now() + outcome.retryAfterMs / (options.tempo ?? 1), token)
-  if (outcome.kind === 'progress-throttled' && 'lane' in data) await holdLane(data.lane, job.id!, options)
-  // BullMQ requires this error from a job that has delayed itself. It doesn't count as a failure.
-  throw new DelayedError()
-}
-
-/** Marks a delayed lane that has only progress edits, so that the outbox resumes it as soon as a result is stored. */
-async function holdLane(lane: string, jobId: string, { cards, outbox }: DeliveryOptions): Promise<void> {
-  await cards.hold(lane)
-  // Check for a result that was stored just before we set the mark. It didn't resume the lane, and would have to wait.
-  for (const key of await cards.listWaiting(lane)) {
-    const card = await cards.get(key)
-    if (card && !isProgressEdit(card)) await outbox.resumeHeldLane(lane, jobId)
+  constructor(options: DeliveryOptions) {
+    this.#options = options
+    this.#cards = options.cards
+    this.#sender = options.sender
   }
-}
 
-/** Sends the lane's cards in order, until none are left or a rate limit makes the lane wait. */
-async function deliverLane(lane: string, options: DeliveryOptions): Promise<Outcome> {
-  const { cards, redis } = options
-  // The retry delay of each skipped card. Skipped cards stay at the front of the lane, so the length is also our
-  // offset.
-  const skippedWaitsMs: number[] = []
+  async run(job: Job<DeliveryJobData>, lockToken: string | undefined): Promise<void> {
+    if ('filesOf' in job.data) {
+      const result = await this.#deliverFiles(job.data.filesOf, { isRetry: job.attemptsStarted > 1 })
+      if (result.kind === 'done') return
+      await this.#delay(job, lockToken, result.retryAfterMs)
+    } else {
+      const threadId = job.data.lane
+      const result = await this.#deliverThread(threadId)
+      if (result.kind === 'done') return
+      await this.#delay(job, lockToken, result.retryAfterMs)
+      if (result.kind === 'only-progress-left') await this.#holdUntilResult(threadId, job)
+    }
 
-  while (true) {
-    // Wait out any burst of incoming events. Sending would delay their acknowledgements, which have a deadline.
-    await burstGate.waitUntilOpen()
-    const key = await cards.first(lane, skippedWaitsMs.length)
-    if (key === undefined) break
+    // BullMQ requires this error from a job that has delayed itself. It doesn't count as a failure.
+    throw new DelayedError()
+  }
 
-    const hasReconnected = watchReconnect(redis)
-    const card = await readOrDiscard(lane, key, options)
-    if (!card) continue
+  async #delay(job: Job, lockToken: string | undefined, delayMs: number): Promise<void> {
+    const { tempo = 1 } = this.#options
+    await job.moveToDelayed(Date.now() + delayMs / tempo, lockToken)
+  }
 
-    const result = await sendCard(card, options)
-    switch (result.kind) {
-      case 'done':
-        // Send the card again if Redis may have restarted. It could have lost the web chat's message, or reused the
-        // version number that we sent for a newer state.
-        if (hasReconnected()) await cards.requeue(lane, key)
-        break
-      case 'throttled':
-        if (!isProgressEdit(card)) return result
-        skippedWaitsMs.push(result.retryAfterMs)
-        break
-      case 'gone':
-        await repostOrGiveUp(card, result.reason, options)
+  /** Marks a delayed thread that has only progress edits, so that the outbox resumes it once a result is stored. */
+  async #holdUntilResult(threadId: string, job: Job): Promise<void> {
+    await this.#cards.hold(threadId)
+    // Check for a result that was stored just before we set the mark. It didn't resume the job, and would have to wait.
+    for (const key of await this.#cards.listWaiting(threadId)) {
+      const card = await this.#cards.get(key)
+      if (card && !isProgressEdit(card)) await this.#options.outbox.resumeHeldThread(threadId, job)
     }
   }
 
-  if (skippedWaitsMs.length > 0) return { kind: 'progress-throttled', retryAfterMs: skippedWaitsMs.at(-1)! }
-  await cards.closeLaneIfEmpty(lane)
-  return { kind: 'done' }
-}
+  /** Sends the thread's cards in order, until none are left or a rate limit makes the thread wait. */
+  async #deliverThread(threadId: string): Promise<Done | RateLimited | OnlyProgressLeft> {
+    // A skipped card stays first among the unsent ones, so we also have to skip it when we look for the next.
+    const skippedEdits: RateLimited[] = []
 
-/**
- * Returns the card. If it has expired, is forged or is in the wrong lane, removes it so that it doesn't block the lane
- * forever, and returns `undefined`.
- */
-async function readOrDiscard(lane: string, key: string, { cards, log }: DeliveryOptions) {
-  const card = await cards.get(key)
-  if (card && laneOf(card) === lane) return card
+    while (true) {
+      // Wait out any burst of incoming events. Sending would delay their acknowledgements, which have a deadline.
+      await burstGate.waitUntilOpen()
+      const key = await this.#cards.findNextWaiting(threadId, skippedEdits.length)
+      if (key === undefined) break
 
-  if (card) {
-    log.error({ card: key }, 'a card was in the lane of another thread; removed from it')
-    await cards.removeFromLane(lane, key)
-  } else {
-    const reason = await cards.drop(lane, key)
-    if (reason === 'absent') log.warn({ card: key }, 'a card waited until Redis had forgotten it, so it is not shown')
-    if (reason === 'forged') log.error({ card: key }, 'a card was not signed by this installation; not shown')
-  }
-  return undefined
-}
+      const hasReconnected = watchReconnect(this.#options.redis)
+      const card = await this.#readOrDiscard(threadId, key)
+      if (!card) continue
 
-async function sendCard(stored: StoredCard, options: DeliveryOptions): Promise<SendResult> {
-  const { cards, sender } = options
-  const card = await presentCard(stored, options)
-  // Find the platform's ID for the message that starts the card's thread.
-  const threadRoot = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
-  if (card.posted === undefined) return postCard(card, threadRoot, options)
+      const result = await this.#send(card)
+      switch (result.kind) {
+        case 'done':
+          // Send the card again if Redis may have restarted. It could have lost the web chat's message, or reused the
+          // version number that we sent for a newer state.
+          if (hasReconnected()) await this.#cards.requeue(card)
+          break
+        case 'throttled':
+          if (!isProgressEdit(card)) return result
+          skippedEdits.push(result)
+          break
+        case 'gone':
+          await this.#repostOrGiveUp(card, result.reason)
+      }
+    }
 
-  const edit = await trySend(sender.edit(card, card.posted, threadRoot))
-  if (edit.kind === 'done') await finishCard(card, edit.value ?? card.posted, options)
-  return edit
-}
+    const lastSkipped = skippedEdits.at(-1)
+    if (lastSkipped) return { kind: 'only-progress-left', retryAfterMs: lastSkipped.retryAfterMs }
 
-async function postCard(
-  card: StoredCard,
-  threadRoot: string | undefined,
-  options: DeliveryOptions,
-): Promise<SendResult> {
-  const { cards, sender } = options
-  // `posting` is still set if an earlier attempt didn't finish, so its message may exist already.
-  const mayBePosted = card.posting && !card.wasThrottled
-  if (!mayBePosted) await cards.markPosting(card.key)
-
-  const post = await trySend(sender.post(card, card.posting, threadRoot))
-  // A rate-limited attempt posted nothing. Record that, so that the next attempt can skip the extra edit described
-  // below.
-  if (post.kind === 'throttled' && !mayBePosted) await cards.markPosting(card.key, 'throttled')
-  if (post.kind !== 'done') return post
-
-  // The sender may have found a message from an earlier attempt, which shows an older state. In that case, mark only
-  // the first version as sent, so that the card stays in its lane and is edited next. For a card that is being posted
-  // again, the first version is the one at which its old message was abandoned.
-  const firstVersion = card.replaced?.version ?? 1
-  if (mayBePosted && card.version > firstVersion) await cards.markSent({ ...card, version: firstVersion }, post.value)
-  else await finishCard(card, post.value, options)
-  return post
-}
-
-/** Queues the card's files and then marks it as sent. In that order, a crash in between can't lose the files. */
-async function finishCard(card: StoredCard, posted: string, { cards, sender, outbox }: DeliveryOptions): Promise<void> {
-  const { image, files = [] } = card.message
-  const hasFiles = image?.url.startsWith('data:') || files.length > 0
-  if (hasFiles && sender.attach && !card.attached) await outbox.queueFiles(card)
-  await cards.markSent(card, posted)
-}
-
-/**
- * Handles a card whose message can't be edited or posted. A result whose message is gone (deleted, for example) is
- * posted again. We give up on progress updates and on rejected posts.
- */
-async function repostOrGiveUp(card: StoredCard, reason: string, { cards, sender, log }: DeliveryOptions) {
-  const { key, target, posted } = card
-  if (posted !== undefined && !isTransientState(card)) {
-    log.warn({ card: key, reason }, 'a message cannot be edited, so its card is posted again')
-    return cards.replaceMessage(card, posted)
-  }
-
-  log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
-  if (posted === undefined) await sender.onRefused?.(card, reason)
-  await cards.removeFromLane(laneOf(card), key)
-
-  // Requeue the card if a newer state was stored in the meantime. That may be the result, so it needs its own attempt.
-  const newestVersion = (await cards.get(key))?.version ?? 0
-  if (newestVersion > card.version) await cards.requeue(laneOf(card), key)
-}
-
-async function deliverFiles(key: string, { attemptsStarted }: Job, options: DeliveryOptions): Promise<Outcome> {
-  const { cards, sender, log } = options
-  const card = await cards.get(key)
-  if (!card || card.attached) return { kind: 'done' }
-  if (card.posted === undefined) {
-    // Throw to retry while the card is still waiting in its lane. If we've given up on the card, give up on its files
-    // too.
-    if ((await cards.listWaiting(laneOf(card))).includes(key)) throw new Error('the text of the card is not sent yet')
+    await this.#cards.forgetThreadIfEmpty(threadId)
     return { kind: 'done' }
   }
 
-  const upload = await trySend(sender.attach?.(await presentCard(card, options), card.posted, attemptsStarted > 1))
-  if (upload.kind === 'throttled') return upload
-  if (upload.kind === 'gone')
-    log.warn({ card: key, target: card.target, reason: upload.reason }, 'the files of a card cannot be shown')
-  await cards.markAttached(key)
-  return { kind: 'done' }
+  /**
+   * Returns the card. If it has expired, is forged or is waiting in the wrong thread, removes it so that it doesn't
+   * block the thread forever, and returns `undefined`.
+   */
+  async #readOrDiscard(threadId: string, key: string): Promise<StoredCard | undefined> {
+    const { log } = this.#options
+    const card = await this.#cards.get(key)
+    if (!card) {
+      const reason = await this.#cards.drop(threadId, key)
+      if (reason === 'absent') log.warn({ card: key }, 'a card waited until Redis had forgotten it, so it is not shown')
+      if (reason === 'forged') log.error({ card: key }, 'a card was not signed by this installation; not shown')
+      return undefined
+    }
+
+    if (threadIdOf(card) !== threadId) {
+      log.error({ card: key }, 'a card was waiting in another thread; removed from it')
+      await this.#cards.removeFromWaiting(threadId, key)
+      return undefined
+    }
+    return card
+  }
+
+  /** Posts the card if it has no message yet, and otherwise edits that message. */
+  async #send(stored: StoredCard): Promise<Done | RateLimited | Rejected> {
+    const card = await this.#present(stored)
+    const threadRoot = card.thread === undefined ? undefined : await this.#cards.get(card.thread)
+    const messageId = card.posted
+    if (messageId === undefined) return this.#post(card, threadRoot?.posted)
+
+    const edit = await trySend(this.#sender.edit(card, messageId, threadRoot?.posted))
+    if (edit.kind === 'done') await this.#finish(card, edit.value ?? messageId)
+    return edit
+  }
+
+  async #post(card: StoredCard, threadRootId: string | undefined): Promise<Done | RateLimited | Rejected> {
+    // `posting` is still set if an earlier attempt didn't finish. Its message may exist, unless it was rate-limited.
+    const isRetry = card.posting
+    if (isRetry && !card.wasThrottled) return this.#resumePost(card, threadRootId)
+
+    await this.#cards.markPosting(card.key)
+    const post = await trySend(this.#sender.post(card, isRetry, threadRootId))
+    if (post.kind === 'throttled') await this.#cards.markThrottled(card.key)
+    if (post.kind === 'done') await this.#finish(card, post.value)
+    return post
+  }
+
+  /**
+   * Posts a card that an earlier attempt may have posted already. If the sender finds that message, it returns its ID
+   * and leaves its content as it is, which may be an older state of the card.
+   */
+  async #resumePost(card: StoredCard, threadRootId: string | undefined): Promise<Done | RateLimited | Rejected> {
+    const isRetry = card.posting
+    const post = await trySend(this.#sender.post(card, isRetry, threadRootId))
+    if (post.kind !== 'done') return post
+
+    // The oldest state that the message can show is the first, or the one at which an earlier message was abandoned.
+    const oldestVersion = card.replaced?.version ?? 1
+    if (card.version > oldestVersion) {
+      // Record only that state as sent. The latest one is then still unsent, so the message is edited next.
+      await this.#cards.markSent({ ...card, version: oldestVersion }, post.value)
+    } else {
+      await this.#finish(card, post.value)
+    }
+    return post
+  }
+
+  /** Queues the card's files and then marks it as sent. In that order, a crash in between can't lose the files. */
+  async #finish(card: StoredCard, messageId: string): Promise<void> {
+    const { image, files = [] } = card.message
+    const hasFiles = image?.url.startsWith('data:') || files.length > 0
+    if (hasFiles && this.#sender.attach && !card.attached) await this.#options.outbox.queueFiles(card)
+    await this.#cards.markSent(card, messageId)
+  }
+
+  /**
+   * Handles a card whose message can't be edited or posted. A result whose message is gone (deleted, for example) is
+   * posted again. We give up on progress updates and on rejected posts.
+   */
+  async #repostOrGiveUp(card: StoredCard, reason: string): Promise<void> {
+    const { log } = this.#options
+    const { key, target, posted: messageId } = card
+    if (messageId !== undefined && !isTransientState(card)) {
+      log.warn({ card: key, reason }, 'a message cannot be edited, so its card is posted again')
+      return this.#cards.replaceMessage(card, messageId)
+    }
+
+    log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
+    if (messageId === undefined) await this.#sender.onRefused?.(card, reason)
+    await this.#cards.removeFromWaiting(threadIdOf(card), key)
+
+    // Requeue the card if a newer state was stored meanwhile. That may be the result, so it needs its own attempt.
+    const newest = await this.#cards.get(key)
+    if (newest && newest.version > card.version) await this.#cards.requeue(card)
+  }
+
+  async #deliverFiles(key: string, { isRetry }: { isRetry: boolean }): Promise<Done | RateLimited> {
+    const card = await this.#cards.get(key)
+    if (!card || card.attached) return { kind: 'done' }
+
+    if (card.posted === undefined) {
+      // Throw to retry while the card is still waiting. If we've given up on the card, give up on its files too.
+      const waiting = await this.#cards.listWaiting(threadIdOf(card))
+      if (waiting.includes(key)) throw new Error('the text of the card is not sent yet')
+      return { kind: 'done' }
+    }
+
+    const upload = await trySend(this.#sender.attach?.(await this.#present(card), card.posted, isRetry))
+    if (upload.kind === 'throttled') return upload
+    if (upload.kind === 'gone') {
+      const details = { card: key, target: card.target, reason: upload.reason }
+      this.#options.log.warn(details, 'the files of a card cannot be shown')
+    }
+    await this.#cards.markAttached(key)
+    return { kind: 'done' }
+  }
+
+  /** Returns the card as it should be shown, without its hidden buttons and with the `present` option applied. */
+  async #present(stored: StoredCard): Promise<StoredCard> {
+    const { present } = this.#options
+    const card = withoutHiddenButtons(stored)
+    return present ? { ...card, message: await present(card) } : card
+  }
 }
 
 /** Awaits a sender call. Returns the two errors that a plain retry wouldn't fix as results, and throws others. */
-async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T> } | SendFailure> {
+async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T> } | RateLimited | Rejected> {
   try {
     return { kind: 'done', value: await sending }
   } catch (error) {
@@ -257,12 +312,6 @@ async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T>
     if (error instanceof Gone) return { kind: 'gone', reason: error.message }
     throw error
   }
-}
-
-/** Returns the card as it should be shown, without its hidden buttons and with the `present` option applied. */
-async function presentCard(stored: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> {
-  const card = withoutHiddenButtons(stored)
-  return present ? { ...card, message: await present(card) } : card
 }
 
 function withoutHiddenButtons(card: StoredCard): StoredCard {

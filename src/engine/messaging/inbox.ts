@@ -32,8 +32,12 @@ type ChatEvent =
   { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click } | { kind: 'timer'; event: Timer }
 /** An event and the time at which it was received or, if delayed, becomes due (in milliseconds since the epoch). */
 type Entry = ChatEvent & { at: number }
-/** The data of a BullMQ job. `sealed` is an `Entry` that has been signed together with the job's ID. */
-type JobData = { sealed: string }
+
+/** The data of a BullMQ job. */
+interface JobData {
+  /** An `Entry` that has been signed together with the job's ID. */
+  sealed: string
+}
 
 const queueName = 'inbox'
 /** How long an event stays valid. Older events are ignored. */
@@ -88,20 +92,25 @@ export class Inbox {
     // delivery in this process so that new events can be acknowledged first.
     burstGate.countEvent()
 
-    // Replace the reserved characters that mark timestamps on cards, so that a user can't put a fake time on a card.
-    const sanitized = JSON.parse(replaceTimestampMarks(JSON.stringify(received))) as ChatEvent
     // Count a delayed event's lifetime from when it's due, or it would expire during a delay of more than a day.
-    const entry: Entry = { ...sanitized, at: this.#now() + delayMs }
+    const entry: Entry = { ...withoutTimestampMarks(received), at: this.#now() + delayMs }
 
-    const { event: platformEventId } = received.event
+    const platformEventId = received.event.event
     const jobId = `i-${this.#recordCrypto.name(platformEventId)}`
-    const sealed = this.#recordCrypto.wrap('inbox', jobId, entry)
-    await this.#queue.add(entry.kind, { sealed }, { jobId, delay: delayMs })
+    const signedEntry = this.#recordCrypto.wrap('inbox', jobId, entry)
+    await this.#queue.add(entry.kind, { sealed: signedEntry }, { jobId, delay: delayMs })
   }
 
   async close(): Promise<void> {
     await this.#queue.close()
   }
+}
+
+/** Replaces the reserved characters that mark timestamps on cards, so that a user can't put a fake time on a card. */
+function withoutTimestampMarks(event: ChatEvent): ChatEvent {
+  // Going through JSON reaches every text in the event.
+  const json = JSON.stringify(event)
+  return JSON.parse(replaceTimestampMarks(json))
 }
 
 interface InboxOptions {
@@ -135,27 +144,40 @@ export function startInbox(options: InboxOptions): Worker<JobData> {
   return worker
 }
 
-/**
- * Verifies an event and dispatches it. Forged, expired and repeatedly crashing events are logged and skipped. We don't
- * throw for those, because BullMQ would retry them.
- */
 async function handleEvent(job: Job<JobData>, options: InboxOptions): Promise<void> {
-  const { recordCrypto, dispatch, audit, log, now = Date.now } = options
-  const ignore = (reason: string): void => log.error({ job: job.id }, `${reason}; ignored`)
-
   // Wait out any burst of events. Replying now would delay their acknowledgements past the platforms' 3-second limit.
   await burstGate.waitUntilOpen()
 
-  const entry = recordCrypto.unwrap<Entry>('inbox', job.id!, job.data.sealed)
-  if (!entry) {
-    ignore('an event in the inbox was not signed by this installation')
-    await audit({ kind: 'forged', card: job.id, result: 'forged-event' })
-    return
-  }
-  if (now() - entry.at > eventLifetimeMs) return ignore('an event waited in the inbox for more than a day')
-  // BullMQ increments `stalledCounter` each time that a process stops responding while it handles the job.
-  if (job.stalledCounter >= maxCrashes) return ignore('an event killed every process that took it up')
+  const checked = checkEvent(job, options)
+  if (checked.verdict === 'valid') return dispatchEvent(checked.entry, options.dispatch)
 
+  // Don't throw, because BullMQ would retry the event.
+  options.log.error({ job: job.id }, `${reasonsToIgnore[checked.verdict]}; ignored`)
+  if (checked.verdict === 'forged') await options.audit({ kind: 'forged', card: job.id, result: 'forged-event' })
+}
+
+const reasonsToIgnore = {
+  forged: 'an event in the inbox was not signed by this installation',
+  expired: 'an event waited in the inbox for more than a day',
+  'keeps-crashing': 'an event killed every process that took it up',
+}
+
+type CheckedEvent = { verdict: 'valid'; entry: Entry } | { verdict: keyof typeof reasonsToIgnore }
+
+/** Verifies the signature of a job's event, and decides whether it may still be handled. */
+function checkEvent(job: Job<JobData>, { recordCrypto, now = Date.now }: InboxOptions): CheckedEvent {
+  // `Inbox` gives every job an ID.
+  if (job.id === undefined) return { verdict: 'forged' }
+
+  const entry = recordCrypto.unwrap<Entry>('inbox', job.id, job.data.sealed)
+  if (!entry) return { verdict: 'forged' }
+  if (now() - entry.at > eventLifetimeMs) return { verdict: 'expired' }
+  // BullMQ increments `stalledCounter` each time that a process stops responding while it handles the job.
+  if (job.stalledCounter >= maxCrashes) return { verdict: 'keeps-crashing' }
+  return { verdict: 'valid', entry }
+}
+
+async function dispatchEvent(entry: Entry, dispatch: InboxOptions['dispatch']): Promise<void> {
   switch (entry.kind) {
     case 'said':
       return dispatch.handleLine({ ...entry.event, at: entry.at })

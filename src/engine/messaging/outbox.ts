@@ -3,14 +3,15 @@
  * connected to the chat sends it (see delivery.ts). Only the latest state is kept, so updates to 10%, 20% and 30%
  * during a rate limit result in a single edit.
  *
- * Cards that must appear in order (those of one thread, or of one pasted block of commands) form a "lane". The Redis
- * keys are:
+ * The cards of one thread must appear in order, so they wait in a sorted set and are sent one at a time. A card outside
+ * a thread counts as the start of its own, and the cards for a pasted block of commands count as one thread. The Redis
+ * keys, whose names can't change because they are stored, are:
  *
- *     card:KEY         hash: the signed content (`sealed`), the fields of `StoredCard`, and `hidden:ID` for each
- *                      hidden button
- *     lane:LANE        sorted set: the lane's unsent cards, in order
- *     lanes:PLATFORM   set: the lanes that have unsent cards, so that we can find them after a crash
- *     lanes-held       set: the lanes whose delivery is delayed and that contain only progress updates
+ *     card:KEY         hash: the signed content (`sealed`), the card's stage (`order`), the other fields of
+ *                      `StoredCard`, and `hidden:ID` for each hidden button
+ *     lane:THREAD      sorted set: the thread's unsent cards, in order
+ *     lanes:PLATFORM   set: the threads that have unsent cards, so that we can find them after a crash
+ *     lanes-held       set: the threads whose delivery is delayed and that only have progress updates waiting
  *
  * Each check runs in the same Lua script as its write, so that a state stored during a delivery isn't lost.
  */
@@ -19,7 +20,7 @@ import { type Card, keepCardsSeconds, type Outbox, type PutCondition } from '../
 import { isTransientState } from '../../core/cards/sending.ts'
 import type { ActionId } from '../../core/message.ts'
 import type { PressedButton } from '../../core/order.ts'
-import { openQueue, type Queue } from '../store/queues.ts'
+import { type Job, openQueue, type Queue } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
@@ -44,6 +45,9 @@ export interface StoredCard extends Card {
   hiddenActions?: ActionId[]
 }
 
+/** The data of a delivery job: the ID of a thread with unsent cards, or the key of a card with files to upload. */
+export type DeliveryJobData = { lane: string } | { filesOf: string }
+
 type PutResult = 'stored' | 'unchanged' | 'outdated'
 type ButtonVisibility = 'hidden' | 'offered'
 
@@ -53,12 +57,12 @@ const filesDelayMs = 250
 const jobOptions = { attempts: 100_000, backoff: { type: 'delivery' }, removeOnComplete: true, removeOnFail: true }
 
 /**
- * Returns the ID of the card's lane, in the form `TARGET|KEY`. `KEY` is the card that starts the thread, or the first
- * card of the pasted block that it belongs to.
+ * Returns the ID of the thread in which the card is delivered, in the form `TARGET|KEY`. `KEY` is the card that starts
+ * the thread, or the first card of the pasted block that it belongs to.
  */
-export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
+export const threadIdOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
   `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
-/** Returns the platform prefix of a target or lane ID, such as `slack`. */
+/** Returns the platform prefix of a target or thread ID, such as `slack`. */
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
 export const deliveryQueue = (platform: string) => `deliver-${platform}`
 
@@ -67,7 +71,7 @@ const listButtonIds = ({ message }: Card): ActionId[] => (message.actions ?? [])
 /** Stores cards, and queues the BullMQ jobs that deliver them. */
 export class BullOutbox implements Outbox {
   readonly #cards: CardStore
-  readonly #queues = new Map<string, Queue>()
+  readonly #queues = new Map<string, Queue<DeliveryJobData>>()
   readonly #installation: { redis: Redis; prefix: string }
 
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
@@ -79,9 +83,10 @@ export class BullOutbox implements Outbox {
   async put(card: Card, condition?: PutCondition): Promise<boolean> {
     const result = await this.#cards.put(card, condition)
     if (result === 'stored') {
-      const jobId = await this.queueLane(laneOf(card))
+      const threadId = threadIdOf(card)
+      const job = await this.queueDelivery(threadId)
       // Deliver results and questions without delay. Only the transient states (queued, running, stale) can wait.
-      if (!isTransientState(card)) await this.resumeHeldLane(laneOf(card), jobId)
+      if (!isTransientState(card)) await this.resumeHeldThread(threadId, job)
     }
     return result !== 'outdated'
   }
@@ -101,40 +106,41 @@ export class BullOutbox implements Outbox {
     if (!card || !listButtonIds(card).includes(action)) return
 
     await this.#cards.setButtonVisibility(card, action, visibility)
-    await this.queueLane(laneOf(card))
+    await this.queueDelivery(threadIdOf(card))
   }
 
   /**
-   * Queues a delivery job for the lane and returns its ID. Only one job per lane runs at a time, which preserves the
-   * order. One more can wait behind it, to pick up states that the running job missed.
+   * Queues a delivery job for the thread. Only one job per thread runs at a time, which preserves the order. One more
+   * can wait behind it, to pick up states that the running job missed.
    */
-  async queueLane(lane: string): Promise<string> {
-    const queue = this.#queue(platformOf(lane))
-    const { id } = await queue.add('lane', { lane }, { deduplication: { id: lane, keepLastIfActive: true } })
-    return id!
+  async queueDelivery(threadId: string): Promise<Pick<Job, 'id'>> {
+    const queue = this.#queue(platformOf(threadId))
+    return queue.add('lane', { lane: threadId }, { deduplication: { id: threadId, keepLastIfActive: true } })
   }
 
-  /** Queues the upload of a card's files as a separate job, so that a failing upload doesn't block the lane. */
+  /** Queues the upload of a card's files as a separate job, so that a failing upload doesn't block the thread. */
   async queueFiles({ key, target }: Card): Promise<void> {
     const queue = this.#queue(platformOf(target))
     await queue.add('files', { filesOf: key }, { deduplication: { id: `files-${key}` }, delay: filesDelayMs })
   }
 
   /**
-   * Ends a lane's delay early if it was only holding back progress updates, so that a result doesn't have to wait.
-   * Other delays, such as a retry backoff, are left alone.
+   * Ends the delay of a thread's delivery job if it was only holding back progress updates, so that a result doesn't
+   * have to wait. Other delays, such as a retry backoff, are left alone.
    */
-  async resumeHeldLane(lane: string, jobId: string): Promise<void> {
-    if ((await this.#cards.releaseHold(lane)) === 'not-held') return
-    const job = await this.#queue(platformOf(lane)).getJob(jobId)
+  async resumeHeldThread(threadId: string, { id: jobId }: Pick<Job, 'id'>): Promise<void> {
+    const hold = await this.#cards.releaseHold(threadId)
+    if (hold === 'not-held' || jobId === undefined) return
+
+    const job = await this.#queue(platformOf(threadId)).getJob(jobId)
     // `promote` fails if the delay has expired in the meantime, which is fine.
     await job?.promote().catch(() => {})
   }
 
-  #queue(platform: string): Queue {
-    const queue = this.#queues.get(platform) ?? openQueue(deliveryQueue(platform), this.#installation, jobOptions)
-    this.#queues.set(platform, queue)
-    return queue
+  #queue(platform: string): Queue<DeliveryJobData> {
+    return this.#queues.getOrInsertComputed(platform, () =>
+      openQueue(deliveryQueue(platform), this.#installation, jobOptions),
+    )
   }
 
   async close(): Promise<void> {
@@ -142,74 +148,99 @@ export class BullOutbox implements Outbox {
   }
 }
 
+/** The start of the two scripts that store a new version of a card. Its keys come from `CardStore.#listScriptKeys`. */
+const cardScriptHeader = `
+local cardKey, unsentKey, threadsKey, counterKey = unpack(KEYS)
+local function addToUnsent(card, threadId)
+  -- With NX, a card that is already waiting keeps its position.
+  redis.call('ZADD', unsentKey, 'NX', redis.call('INCR', counterKey), card)
+  redis.call('SADD', threadsKey, threadId)
+end`
+
 /**
- * Stores a new state of a card and adds the card to its lane. A write with a lower `order` is late (such as "running"
- * after "done") and is dropped. A card that is already in the lane keeps its position (`NX`). A hidden button stays
- * hidden only as long as each new state includes it.
- *
- * KEYS: card, lane, lanes, counter. ARGV: key, sealed, order, laneName, seconds, ifVersion, actionIds (with a space
- * before and after each ID).
+ * Stores a new state of a card and adds the card to its thread's unsent cards. A write with an earlier stage is late
+ * (such as "running" after "done") and is dropped. `ifVersion` is empty if there is no such condition, and `buttonIds`
+ * has a space before and after each ID.
  */
 const putScript = `
-local order = redis.call('HGET', KEYS[1], 'order')
-if order and tonumber(order) > tonumber(ARGV[3]) then return {'outdated'} end
-if ARGV[6] ~= '' and redis.call('HGET', KEYS[1], 'version') ~= ARGV[6] then return {'outdated'} end
-if redis.call('HGET', KEYS[1], 'sealed') == ARGV[2] then
-  redis.call('HSET', KEYS[1], 'order', ARGV[3])
+${cardScriptHeader}
+local card, content, stage, threadId, keepSeconds, ifVersion, buttonIds = unpack(ARGV)
+
+local storedStage = redis.call('HGET', cardKey, 'order')
+if storedStage and tonumber(storedStage) > tonumber(stage) then return {'outdated'} end
+if ifVersion ~= '' and redis.call('HGET', cardKey, 'version') ~= ifVersion then return {'outdated'} end
+if redis.call('HGET', cardKey, 'sealed') == content then
+  redis.call('HSET', cardKey, 'order', stage)
   return {'unchanged'}
 end
-redis.call('HSET', KEYS[1], 'sealed', ARGV[2], 'order', ARGV[3])
-for _, field in ipairs(redis.call('HKEYS', KEYS[1])) do
-  local action = string.match(field, '^hidden:(.+)$')
-  if action and not string.find(ARGV[7], ' ' .. action .. ' ', 1, true) then redis.call('HDEL', KEYS[1], field) end
+redis.call('HSET', cardKey, 'sealed', content, 'order', stage)
+
+-- A hidden button stays hidden only as long as each new state includes it.
+for _, field in ipairs(redis.call('HKEYS', cardKey)) do
+  local buttonId = string.match(field, '^hidden:(.+)$')
+  if buttonId and not string.find(buttonIds, ' ' .. buttonId .. ' ', 1, true) then
+    redis.call('HDEL', cardKey, field)
+  end
 end
-local version = redis.call('HINCRBY', KEYS[1], 'version', 1)
-if redis.call('TTL', KEYS[1]) < tonumber(ARGV[5]) then redis.call('EXPIRE', KEYS[1], ARGV[5]) end
-redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
-redis.call('SADD', KEYS[3], ARGV[4])
+
+local version = redis.call('HINCRBY', cardKey, 'version', 1)
+if redis.call('TTL', cardKey) < tonumber(keepSeconds) then redis.call('EXPIRE', cardKey, keepSeconds) end
+addToUnsent(card, threadId)
 return {'stored', version}`
 
 /**
  * Hides a button, or restores it if `mark` is empty. A change creates a new version of the card. The card is only
  * queued if it has a message to edit, because a card that Slack could only show through a response URL would appear
  * twice.
- *
- * KEYS: card, lane, lanes, counter. ARGV: key, field, mark, laneName.
  */
 const buttonScript = `
-if redis.call('HEXISTS', KEYS[1], 'sealed') == 0 then return end
-if (redis.call('HGET', KEYS[1], ARGV[2]) or '') == ARGV[3] then return end
-if ARGV[3] == '' then redis.call('HDEL', KEYS[1], ARGV[2]) else redis.call('HSET', KEYS[1], ARGV[2], ARGV[3]) end
-redis.call('HINCRBY', KEYS[1], 'version', 1)
-if redis.call('HEXISTS', KEYS[1], 'posted') == 0 then return end
-redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
-redis.call('SADD', KEYS[3], ARGV[4])`
+${cardScriptHeader}
+local card, field, mark, threadId = unpack(ARGV)
 
-/** Extends a card's TTL but never shortens it, which `EXPIRE` can't do in Redis 6.2. KEYS: card. ARGV: seconds. */
-const keepScript = `if redis.call('TTL', KEYS[1]) < tonumber(ARGV[1]) then redis.call('EXPIRE', KEYS[1], ARGV[1]) end`
+if redis.call('HEXISTS', cardKey, 'sealed') == 0 then return end
+if (redis.call('HGET', cardKey, field) or '') == mark then return end
+if mark == '' then redis.call('HDEL', cardKey, field) else redis.call('HSET', cardKey, field, mark) end
+redis.call('HINCRBY', cardKey, 'version', 1)
+if redis.call('HEXISTS', cardKey, 'posted') == 1 then addToUnsent(card, threadId) end`
+
+/** Extends a card's TTL but never shortens it, which `EXPIRE` can't do in Redis 6.2. */
+const keepScript = `
+local cardKey, seconds = KEYS[1], ARGV[1]
+if redis.call('TTL', cardKey) < tonumber(seconds) then redis.call('EXPIRE', cardKey, seconds) end`
 
 /**
- * Marks a version as sent and removes the card from its lane, unless a newer state was stored in the meantime. A card
- * with a forged version such as "01" is removed too. It would never equal the parsed number, so we'd resend it forever.
- *
- * KEYS: card, lane. ARGV: key, version, posted.
+ * Marks a version as sent and removes the card from the unsent ones, unless a newer state was stored in the meantime. A
+ * card with a forged version such as "01" is removed too. It would never equal the parsed number, so we'd resend it
+ * forever.
  */
 const sentScript = `
-redis.call('HSET', KEYS[1], 'sent', ARGV[2], 'posted', ARGV[3])
-redis.call('HDEL', KEYS[1], 'posting')
-local version = redis.call('HGET', KEYS[1], 'version') or ''
-local isForged = #version > 15 or not string.match(version, '^[1-9]%d*$')
-if version == ARGV[2] or isForged then redis.call('ZREM', KEYS[2], ARGV[1]) end`
+local cardKey, unsentKey = unpack(KEYS)
+local card, sentVersion, messageId = unpack(ARGV)
 
-/** Deletes an unreadable card, unless a new state was stored in the meantime. KEYS: card, lane. ARGV: key, sealed. */
+redis.call('HSET', cardKey, 'sent', sentVersion, 'posted', messageId)
+redis.call('HDEL', cardKey, 'posting')
+local version = redis.call('HGET', cardKey, 'version') or ''
+local isForged = #version > 15 or not string.match(version, '^[1-9]%d*$')
+if version == sentVersion or isForged then redis.call('ZREM', unsentKey, card) end`
+
+/** Deletes an unreadable card, unless a new state was stored in the meantime. */
 const dropScript = `
-if (redis.call('HGET', KEYS[1], 'sealed') or '') ~= ARGV[2] then return 0 end
-redis.call('DEL', KEYS[1])
-return redis.call('ZREM', KEYS[2], ARGV[1])`
+local cardKey, unsentKey = unpack(KEYS)
+local card, unreadableContent = unpack(ARGV)
+
+if (redis.call('HGET', cardKey, 'sealed') or '') ~= unreadableContent then return 0 end
+redis.call('DEL', cardKey)
+return redis.call('ZREM', unsentKey, card)`
+
+/** Removes a thread from the set of those with unsent cards, unless it still has some. */
+const forgetThreadScript = `
+local unsentKey, threadsKey = unpack(KEYS)
+local threadId = ARGV[1]
+if redis.call('EXISTS', unsentKey) == 0 then redis.call('SREM', threadsKey, threadId) end`
 
 /**
- * Reads and writes cards and lanes in Redis. Cards are signed, so that someone with write access to Redis can't change
- * the text that users see above a button.
+ * Reads and writes cards in Redis, and tracks which are unsent. Cards are signed, so that someone with write access to
+ * Redis can't change the text that users see above a button.
  */
 export class CardStore {
   readonly #redis: Redis
@@ -227,21 +258,24 @@ export class CardStore {
   }
 
   #cardKey = (key: string) => `${this.#prefix}:card:${key}`
-  #laneKey = (lane: string) => `${this.#prefix}:lane:${lane}`
-  #heldLanesKey = () => `${this.#prefix}:lanes-held`
-  #lanesKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
+  #unsentKey = (threadId: string) => `${this.#prefix}:lane:${threadId}`
+  #threadsKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
+  #heldThreadsKey = () => `${this.#prefix}:lanes-held`
 
-  /** Returns the Redis keys that a script needs to store a version of the card and queue it in its lane. */
+  /** Returns the Redis keys that a script needs to store a version of the card and add it to the unsent ones. */
   #listScriptKeys(card: Card): string[] {
-    const lanesKey = this.#lanesKey(platformOf(card.target))
-    return [this.#cardKey(card.key), this.#laneKey(laneOf(card)), lanesKey, `${this.#prefix}:lane-counter`]
+    return [
+      this.#cardKey(card.key),
+      this.#unsentKey(threadIdOf(card)),
+      this.#threadsKey(platformOf(card.target)),
+      `${this.#prefix}:lane-counter`,
+    ]
   }
 
   async put(card: Card & Pick<StoredCard, 'hiddenActions'>, { ifVersion }: PutCondition = {}): Promise<PutResult> {
     // Leave out `hiddenActions`, which is stored in separate fields. Callers often pass a modified copy of a stored
     // card.
     const { key, order, neededAtMs = 0, hiddenActions: _hiddenActions, ...content } = card
-    const lane = laneOf(card)
 
     // Keep the card until it is needed, such as for a change scheduled for next month. Do the same for its thread's
     // root.
@@ -252,9 +286,9 @@ export class CardStore {
     }
 
     const keys = this.#listScriptKeys(card)
-    const sealed = this.#recordCrypto.wrap('card', key, content)
-    const actionIds = ` ${listButtonIds(card).join(' ')} `
-    const args = [key, sealed, order, lane, keepSeconds, ifVersion ?? '', actionIds]
+    const signed = this.#recordCrypto.wrap('card', key, content)
+    const buttonIds = ` ${listButtonIds(card).join(' ')} `
+    const args = [key, signed, order, threadIdOf(card), keepSeconds, ifVersion ?? '', buttonIds]
     const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
     if (result === 'stored') this.#track(key, { revision: version })
     return result
@@ -264,16 +298,16 @@ export class CardStore {
     const keys = this.#listScriptKeys(card)
     // The mark is signed, so that someone with access to Redis can't hide a button.
     const mark = visibility === 'hidden' ? this.#recordCrypto.wrap('hidden', card.key, action) : ''
-    await this.#redis.eval(buttonScript, keys.length, ...keys, card.key, `hidden:${action}`, mark, laneOf(card))
+    await this.#redis.eval(buttonScript, keys.length, ...keys, card.key, `hidden:${action}`, mark, threadIdOf(card))
   }
 
   async #readRevision(key: string): Promise<RecordState | undefined> {
     const card = this.#cardKey(key)
-    const [version, hasText] = await Promise.all([
+    const [version, hasContent] = await Promise.all([
       this.#redis.hget(card, 'version'),
       this.#redis.hexists(card, 'sealed'),
     ])
-    return hasText ? { revision: Number(version) } : undefined
+    return hasContent ? { revision: Number(version) } : undefined
   }
 
   /** Returns the stored card, or `undefined` if it doesn't exist or wasn't signed by this installation. */
@@ -302,36 +336,46 @@ export class CardStore {
     return card
   }
 
-  /** Returns the key of the first card in the lane, after skipping `skipped` cards. */
-  async first(lane: string, skipped = 0): Promise<string | undefined> {
-    return (await this.#redis.zrange(this.#laneKey(lane), String(skipped), String(skipped)))[0]
+  /** Returns the key of the thread's first unsent card, after skipping `skippedCount` cards. */
+  async findNextWaiting(threadId: string, skippedCount = 0): Promise<string | undefined> {
+    const position = String(skippedCount)
+    const [key] = await this.#redis.zrange(this.#unsentKey(threadId), position, position)
+    return key
   }
 
-  async listWaiting(lane: string): Promise<string[]> {
-    return this.#redis.zrange(this.#laneKey(lane), '0', '-1')
+  /** Returns the keys of the thread's unsent cards, in order. */
+  async listWaiting(threadId: string): Promise<string[]> {
+    return this.#redis.zrange(this.#unsentKey(threadId), '0', '-1')
   }
 
-  /** Marks a lane as delayed with only progress updates waiting. See `BullOutbox.resumeHeldLane`. */
-  async hold(lane: string): Promise<void> {
-    await this.#redis.sadd(this.#heldLanesKey(), lane)
+  /** Marks a thread as delayed with only progress updates waiting. See `BullOutbox.resumeHeldThread`. */
+  async hold(threadId: string): Promise<void> {
+    await this.#redis.sadd(this.#heldThreadsKey(), threadId)
   }
 
-  async releaseHold(lane: string): Promise<'released' | 'not-held'> {
-    return (await this.#redis.srem(this.#heldLanesKey(), lane)) === 1 ? 'released' : 'not-held'
+  async releaseHold(threadId: string): Promise<'released' | 'not-held'> {
+    const removedCount = await this.#redis.srem(this.#heldThreadsKey(), threadId)
+    return removedCount === 1 ? 'released' : 'not-held'
   }
 
-  async lanes(platform: string): Promise<string[]> {
-    return this.#redis.smembers(this.#lanesKey(platform))
+  /** Returns the IDs of the platform's threads that have unsent cards. */
+  async listWaitingThreads(platform: string): Promise<string[]> {
+    return this.#redis.smembers(this.#threadsKey(platform))
   }
 
-  async closeLaneIfEmpty(lane: string): Promise<void> {
-    const script = `if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('SREM', KEYS[2], ARGV[1]) end`
-    await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platformOf(lane)), lane)
+  async forgetThreadIfEmpty(threadId: string): Promise<void> {
+    const keys = [this.#unsentKey(threadId), this.#threadsKey(platformOf(threadId))]
+    await this.#redis.eval(forgetThreadScript, keys.length, ...keys, threadId)
   }
 
   /** Marks a post as started, so that after a crash the sender searches for the message instead of posting twice. */
-  async markPosting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
-    await this.#redis.hset(this.#cardKey(key), 'posting', state)
+  async markPosting(key: string): Promise<void> {
+    await this.#redis.hset(this.#cardKey(key), 'posting', '1')
+  }
+
+  /** Records that every attempt to post has been rate-limited, so that the card certainly has no message yet. */
+  async markThrottled(key: string): Promise<void> {
+    await this.#redis.hset(this.#cardKey(key), 'posting', 'throttled')
   }
 
   async markAttached(key: string): Promise<void> {
@@ -339,10 +383,11 @@ export class CardStore {
   }
 
   /** Abandons the card's current message, so that the card and its files are posted again. */
-  async replaceMessage({ key, version }: StoredCard, posted: string): Promise<void> {
+  async replaceMessage({ key, version }: StoredCard, messageId: string): Promise<void> {
+    const replaced = this.#recordCrypto.wrap('replaced', key, { posted: messageId, version })
     await this.#redis
       .multi()
-      .hset(this.#cardKey(key), 'replaced', this.#recordCrypto.wrap('replaced', key, { posted, version }))
+      .hset(this.#cardKey(key), 'replaced', replaced)
       .hdel(this.#cardKey(key), 'posted', 'posting', 'attached')
       .exec()
   }
@@ -355,21 +400,23 @@ export class CardStore {
     return this.#sentCounts.get(platform) ?? 0
   }
 
-  async markSent(card: StoredCard, posted: string): Promise<void> {
+  /** Records that the message shows this version of the card. If there is a newer one, the card stays unsent. */
+  async markSent(card: StoredCard, messageId: string): Promise<void> {
     const platform = platformOf(card.target)
     this.#sentCounts.set(platform, this.countSent(platform) + 1)
 
-    const keys = [this.#cardKey(card.key), this.#laneKey(laneOf(card))]
-    const args = [card.key, String(card.version), this.#recordCrypto.wrap('posted', card.key, posted)]
+    const keys = [this.#cardKey(card.key), this.#unsentKey(threadIdOf(card))]
+    const args = [card.key, String(card.version), this.#recordCrypto.wrap('posted', card.key, messageId)]
     await this.#redis.eval(sentScript, keys.length, ...keys, ...args)
   }
 
-  /** Puts a card back at the front of its lane, for when its latest state may not have been shown. */
-  async requeue(lane: string, key: string): Promise<void> {
+  /** Makes a card the first unsent one of its thread, for when its latest state may not have been shown. */
+  async requeue(card: Card): Promise<void> {
+    const threadId = threadIdOf(card)
     await this.#redis
       .multi()
-      .zadd(this.#laneKey(lane), 0, key)
-      .sadd(this.#lanesKey(platformOf(lane)), lane)
+      .zadd(this.#unsentKey(threadId), 0, card.key)
+      .sadd(this.#threadsKey(platformOf(threadId)), threadId)
       .exec()
   }
 
@@ -377,14 +424,16 @@ export class CardStore {
    * Removes a card that `get` couldn't read, and returns why it was unreadable. If a valid state has been stored in the
    * meantime, keeps the card and returns `readable`.
    */
-  async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
-    const sealed = (await this.#redis.hget(this.#cardKey(key), 'sealed')) ?? ''
-    if (this.#recordCrypto.unwrap('card', key, sealed)) return 'readable'
-    await this.#redis.eval(dropScript, 2, this.#cardKey(key), this.#laneKey(lane), key, sealed)
-    return sealed === '' ? 'absent' : 'forged'
+  async drop(threadId: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
+    const signed = (await this.#redis.hget(this.#cardKey(key), 'sealed')) ?? ''
+    if (this.#recordCrypto.unwrap('card', key, signed)) return 'readable'
+
+    await this.#redis.eval(dropScript, 2, this.#cardKey(key), this.#unsentKey(threadId), key, signed)
+    return signed ? 'forged' : 'absent'
   }
 
-  async removeFromLane(lane: string, key: string): Promise<void> {
-    await this.#redis.zrem(this.#laneKey(lane), key)
+  /** Removes a card from a thread's unsent ones without sending it. */
+  async removeFromWaiting(threadId: string, key: string): Promise<void> {
+    await this.#redis.zrem(this.#unsentKey(threadId), key)
   }
 }

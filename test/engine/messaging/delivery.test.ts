@@ -71,7 +71,7 @@ function openOutbox() {
       const worker = startDelivery({ ...stores, loops: createLoops(), sender, log, tempo: 50, ...options })
       onTestFinished(() => worker.close(true))
     },
-    delivered: () => until(async () => (await cards.lanes('toy')).length === 0, 'the delivery'),
+    delivered: () => until(async () => (await cards.listWaitingThreads('toy')).length === 0, 'the delivery'),
     attached: () => until(async () => (await cards.get('a'))?.attached, 'the files'),
   }
 }
@@ -152,7 +152,7 @@ describe('a post', () => {
     expect(calls.slice(0, 3)).toEqual(['post one', 'refused a is_archived', 'retry two'])
   })
 
-  test('is not made for a card that was altered or put into another lane in Redis', async () => {
+  test('is not made for a card that was altered or put into another thread in Redis', async () => {
     const { put, redis, prefix, deliver, delivered, calls } = openOutbox()
     for (const key of ['altered', 'moved', 'a']) await put(key, {}, { key })
     await redis.hset(`${prefix}:card:altered`, 'sealed', 'forged')

@@ -98,7 +98,7 @@ describe.concurrent('the monitor of deliveries', () => {
     await checkAfter(0)
 
     deliver()
-    await until(async () => (await cards.lanes('toy')).length === 0, 'the refusal')
+    await until(async () => (await cards.listWaitingThreads('toy')).length === 0, 'the refusal')
     expect(await checkAfter(60_000)).toEqual(allWell)
   })
 })
@@ -148,7 +148,7 @@ describe.concurrent('the outbox', () => {
     await until(() => chat.titles().includes('said early'), 'the card')
     await until(async () => (await cards.get('a'))?.sent === 1, 'the id to be noted')
     expect(await cards.get('a')).toMatchObject({ posted: 'ts-1', posting: false })
-    await until(async () => (await cards.lanes('toy')).length === 0, 'the empty lane to be forgotten')
+    await until(async () => (await cards.listWaitingThreads('toy')).length === 0, 'the empty thread to be forgotten')
   })
 
   test('only the newest state is sent: 100 states while the platform is slow are a few sends, the last one final', async () => {
@@ -185,7 +185,7 @@ describe.concurrent('the outbox', () => {
     await until(() => chat.shown.size === 1, 'the card')
     expect(await put('a', 'same')).toBe(true)
     expect(await put('a', 'same', { order: CardStage.final })).toBe(true)
-    await outbox.queueLane('toy:room|a')
+    await outbox.queueDelivery('toy:room|a')
     await put('b', 'after it', { thread: 'a' })
     await until(() => chat.shown.size === 2, 'the line after it')
     expect(chat.sends.map(({ title }) => title)).toEqual(['same', 'after it'])
@@ -213,7 +213,7 @@ describe.concurrent('the outbox', () => {
     await slow.arrived
     await put('line', 'line', { thread: 'root' })
     await put('other', 'elsewhere')
-    await until(() => chat.titles().includes('elsewhere'), 'another lane')
+    await until(() => chat.titles().includes('elsewhere'), 'another thread')
     expect(chat.titles()).toEqual(['elsewhere'])
     slow.open()
     await until(() => chat.titles().includes('line'), 'the line')
@@ -221,7 +221,7 @@ describe.concurrent('the outbox', () => {
     expect(chat.sends.find(({ key }) => key === 'line')).toMatchObject({ how: 'post', root })
   })
 
-  test('a platform that wants us to wait is obeyed, and only its lane waits', async () => {
+  test('a platform that wants us to wait is obeyed, and only its thread waits', async () => {
     const { put, deliver, chat } = office()
     const waitMs = 1200
     let throttled = 0
@@ -235,7 +235,7 @@ describe.concurrent('the outbox', () => {
     await until(() => throttled > 0, 'the platform to refuse')
     await put('a', 'second', { order: CardStage.running })
     await put('b', 'elsewhere')
-    await until(() => chat.titles().includes('elsewhere'), 'the other lane')
+    await until(() => chat.titles().includes('elsewhere'), 'the other thread')
     expect(chat.titles()).toEqual(['elsewhere'])
     await until(() => chat.titles().includes('second'), 'the throttled card')
     const sends = chat.sends.filter(({ key }) => key === 'a')
@@ -243,7 +243,7 @@ describe.concurrent('the outbox', () => {
     expect(sends[1]!.at - throttled).toBeGreaterThanOrEqual(waitMs - 20)
   })
 
-  test('a card that can be neither edited nor posted again is left out, and its lane goes on', async () => {
+  test('a card that can be neither edited nor posted again is left out, and its thread goes on', async () => {
     const { put, deliver, chat, cards } = office()
     deliver()
     await put('root', 'root')
@@ -325,24 +325,24 @@ describe.concurrent('the outbox', () => {
     await until(() => chat.titles().includes('left'), 'the sweep')
   })
 
-  test('two processes deliver side by side, but never one lane at once, and each lane in order', async () => {
+  test('two processes deliver side by side, but never one thread at once, and each thread in order', async () => {
     const { put, deliver, chat, redis } = office()
     const awhile = async () => void (await redis.ping())
     chat.before = awhile
     chat.after = awhile
     deliver()
     deliver()
-    const lanes = Array.from({ length: 8 }, (_, i) => `lane ${i}`)
+    const threads = Array.from({ length: 8 }, (_, i) => `thread ${i}`)
     await Promise.all(
-      lanes.map(async (lane) => {
-        for (let i = 0; i < 25; i++) await put(lane, `${i}`, { order: i })
+      threads.map(async (thread) => {
+        for (let i = 0; i < 25; i++) await put(thread, `${i}`, { order: i })
       }),
     )
-    await until(() => chat.titles().filter((title) => title === '24').length === lanes.length, 'all lanes')
+    await until(() => chat.titles().filter((title) => title === '24').length === threads.length, 'all threads')
     expect(chat.maxConcurrent).toBe(1)
-    expect(chat.shown.size).toBe(lanes.length)
-    for (const lane of lanes) {
-      const states = chat.sends.filter(({ key }) => key === lane).map(({ title }) => Number(title))
+    expect(chat.shown.size).toBe(threads.length)
+    for (const thread of threads) {
+      const states = chat.sends.filter(({ key }) => key === thread).map(({ title }) => Number(title))
       expect(states).toEqual([...states].sort((a, b) => a - b))
     }
   })
@@ -364,7 +364,7 @@ test('Redis is killed and started again in the middle: nothing is lost, nothing 
     await put('b', 'line', { thread: 'a' })
     await until(() => chat.titles().includes('line'), 'the line')
     expect(chat.titles()).toEqual(['after', 'line'])
-    await until(async () => (await cards.lanes('toy')).length === 0, 'empty lanes')
+    await until(async () => (await cards.listWaitingThreads('toy')).length === 0, 'empty threads')
   } finally {
     await shaky.close()
   }

@@ -64,7 +64,7 @@ test('the card of the outage is edited to point to the incident, and its notice 
     title: 'The power failure of main continues on the card of its incident',
     state: 'info',
   })
-  expect(await cards.lanes('web')).toContain(`web:alerts|${key}`)
+  expect(await cards.listWaitingThreads('web')).toContain(`web:alerts|${key}`)
   expect(await cards.listWaiting(`web:alerts|${key}`)).toEqual([key])
   expect((await cards.get(`ups-${beganAtMs}-countdown-${place}`))?.message.title).toMatch(/^The battery of main/)
 })

@@ -138,7 +138,7 @@ test('a direct message that was still waiting for delivery goes to its recipient
 
   const cards = new CardStore(redis, prefix, store.recordCrypto)
   const lane = 'web:@ana|page.late.web.ana'
-  expect(await cards.lanes('web')).toContain(lane)
+  expect(await cards.listWaitingThreads('web')).toContain(lane)
   expect(await cards.listWaiting(lane)).toEqual(['page.late.web.ana'])
 })
 
