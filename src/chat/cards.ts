@@ -28,7 +28,7 @@ export interface PostAttempt {
   /** True if an earlier attempt may have posted the card, although we never got the response. */
   isRetry: boolean
   /** The platform's ID for the message that starts this card's thread. */
-  rootPosted?: string | undefined
+  threadRootId?: string | undefined
 }
 
 /** Returns the identity of the user who requested a job, or `undefined` once the job is no longer stored. */

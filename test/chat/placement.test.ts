@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { ShownCard } from '../../src/chat/cards.ts'
 import { parsePlace as parseDiscordPlace } from '../../src/chat/discord/place.ts'
 import * as discord from '../../src/chat/discord/sender.ts'
-import { parsePlace as parseSlackPlace } from '../../src/chat/slack/place.ts'
+import { MessageLocation } from '../../src/chat/slack/location.ts'
 import * as slack from '../../src/chat/slack/sender.ts'
 import type { Message } from '../../src/core/message.ts'
 
@@ -46,7 +46,7 @@ describe('in Slack', () => {
     ['confidential offer', 'mention', 'private'],
     ['superseded card', 'command', 'skip'],
   ] as const)('the post of the %s after a %s: %s', (name, trigger, expected) => {
-    expect(slack.choosePost(cards[name], { answersMessage: trigger === 'mention' })).toBe(expected)
+    expect(slack.choosePost(cards[name], { answersMessage: trigger === 'mention' }).kind).toBe(expected)
   })
 
   test.each([
@@ -59,7 +59,7 @@ describe('in Slack', () => {
     ['confirmation', 'D1/1', 'check-approval'],
     ['superseded card', 'C1/1', 'remove'],
   ] as const)('the edit of the %s at %s: %s', (name, posted, expected) => {
-    expect(slack.chooseEdit(cards[name], parseSlackPlace(posted), { answersMessage: false })).toBe(expected)
+    expect(slack.chooseEdit(cards[name], MessageLocation.parse(posted), { answersMessage: false }).kind).toBe(expected)
   })
 
   test.each([

@@ -49,12 +49,12 @@ export class DiscordPoster {
   }
 
   /** Posts in the thread where the command was typed, or else in the root card's thread, or else to the target. */
-  async postInPlace(post: Post, rootPosted?: string): Promise<string> {
+  async postInPlace(post: Post, threadRootId?: string): Promise<string> {
     const commandThreadId = threadIdOf(post.card.thread)
     if (commandThreadId !== undefined) return this.postOnce(post, commandThreadId)
 
     // An ephemeral message can't start a thread, so post to the target as if the card had no root.
-    const root = parsePlace(rootPosted ?? ephemeral)
+    const root = parsePlace(threadRootId ?? ephemeral)
     return root.channel === ephemeral ? this.postToTarget(post) : this.#postInThread(post, root)
   }
 

@@ -66,12 +66,12 @@ export class DiscordSender {
     this.#privateReplies = new PrivateReplies(options)
   }
 
-  post(card: ShownCard, isRetry: boolean, rootPosted: string | undefined): Promise<string> {
-    return this.#post(card, { isRetry, rootPosted, replacedPosted: card.replaced?.posted }).catch(throwDeliveryError)
+  post(card: ShownCard, isRetry: boolean, threadRootId: string | undefined): Promise<string> {
+    return this.#post(card, { isRetry, threadRootId, replacedPosted: card.replaced?.posted }).catch(throwDeliveryError)
   }
 
-  edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
-    return this.#edit(card, posted, { isRetry: false, rootPosted, replacedPosted: posted }).catch(throwDeliveryError)
+  edit(card: ShownCard, posted: string, threadRootId: string | undefined): Promise<string> {
+    return this.#edit(card, posted, { isRetry: false, threadRootId, replacedPosted: posted }).catch(throwDeliveryError)
   }
 
   async linkTo(posted: string): Promise<string | undefined> {
@@ -183,12 +183,12 @@ export class DiscordSender {
   }
 
   /** Posts in the card's thread or channel, or tries the fallbacks if that is locked, deleted or closed to the bot. */
-  async #postPublicly(post: Post, { rootPosted }: Attempt): Promise<SendResult> {
-    const result = await trySend(this.#poster.postInPlace(post, rootPosted))
+  async #postPublicly(post: Post, { threadRootId }: Attempt): Promise<SendResult> {
+    const result = await trySend(this.#poster.postInPlace(post, threadRootId))
     // A card with an `origin` is a direct message and must not appear anywhere else.
     if (!needsOtherPlace(result) || post.card.origin) return result
 
-    for (const fallback of await this.#listFallbacks(post, rootPosted)) {
+    for (const fallback of await this.#listFallbacks(post, threadRootId)) {
       const fallbackResult = await trySend(this.#poster.postToTarget(fallback))
       if (!needsOtherPlace(fallbackResult)) return fallbackResult
     }
@@ -196,13 +196,13 @@ export class DiscordSender {
   }
 
   /** Returns the fallback posts in the order to try them: the thread's channel and the requester's direct messages. */
-  async #listFallbacks(post: Post, rootPosted = nowhere): Promise<Post[]> {
+  async #listFallbacks(post: Post, threadRootId = nowhere): Promise<Post[]> {
     const card = withMovedNote(post.card, this.#options.getStyle)
     const requester = await findWaitingPerson(card, 'discord', this.#options.findRequester)
     const toChannel = { ...post, drawings: this.#draw(card) }
     const toRequester = requester === undefined ? [] : [toPerson(toChannel, requester)]
 
-    const thread = threadIdOf(card.thread) ?? parsePlace(rootPosted).channel
+    const thread = threadIdOf(card.thread) ?? parsePlace(threadRootId).channel
     // If the card wasn't in a thread, it was the channel itself that rejected it.
     const isChannelClosed = thread === ephemeral
     if (isChannelClosed) return toRequester

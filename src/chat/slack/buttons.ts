@@ -12,7 +12,7 @@ import { clickOn } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'
-import { identityOf, inThread, targetOf } from './place.ts'
+import { identityOf, inThread, targetOf } from './location.ts'
 
 /** Registers the handler for card buttons. Their `action_id` comes from `buttonId`, and `value` repeats the card. */
 export function listenToButtons(app: App, ports: ListenPorts): void {

@@ -18,6 +18,7 @@ import { withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
+import { identityOf } from './location.ts'
 import {
   fieldAction,
   formCallback,
@@ -33,7 +34,6 @@ import {
   withFields,
   withModalNote,
 } from './modal.ts'
-import { identityOf } from './place.ts'
 import { cut } from './texts.ts'
 
 const triggerLifetimeMs = 3000

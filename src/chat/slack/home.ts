@@ -21,7 +21,7 @@ import { translate } from '../texts.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import type { SlackClients } from './clients.ts'
 import { detailBlocks, fieldBlocks } from './fields.ts'
-import { fetchPermalink, identityOf } from './place.ts'
+import { fetchPermalink, identityOf } from './location.ts'
 import { cutEscaped, plainText } from './texts.ts'
 
 /** An item that needs the user's attention or decision. They act on it on its card, not in the tab. */

@@ -5,7 +5,7 @@
  * Slack shows the user an error if an event isn't acknowledged within 3 seconds, so we also acknowledge the events that
  * we ignore.
  */
-import type { App, SlackCommandMiddlewareArgs, webApi } from '@slack/bolt'
+import type { App, SlackCommandMiddlewareArgs, SlashCommand, webApi } from '@slack/bolt'
 import type { CardKeys } from '../../core/cards/card-keys.ts'
 import type { Log } from '../../core/log.ts'
 import type { Forms, OpenForm } from '../../dialog/forms.ts'
@@ -14,9 +14,9 @@ import { translate } from '../texts.ts'
 import { listenToButtons } from './buttons.ts'
 import { listenToDialogs, openDialog } from './dialogs.ts'
 import type { SlackHealth } from './health.ts'
+import { identityOf, targetOf } from './location.ts'
 import type { SlackMembership } from './membership.ts'
 import { listenToMessages } from './messages.ts'
-import { identityOf, targetOf } from './place.ts'
 import type { ResponseUrls } from './response-urls.ts'
 import { readTyped } from './texts.ts'
 
@@ -26,6 +26,7 @@ export interface ListenPorts {
   forms: Pick<Forms, 'prepare' | 'reopen' | 'check' | 'choices' | 'waits'>
   /** Returns the dialog for adding a note to the incident that a card shows. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
+  /** The client with a short timeout, for calls that a user is waiting for, such as opening a dialog. */
   interactive: webApi.WebClient
   membership: SlackMembership
   health: SlackHealth
@@ -45,18 +46,12 @@ export function listen(app: App, ports: ListenPorts): void {
 }
 
 async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, ports: ListenPorts): Promise<void> {
-  const line: TypedLine = {
-    // Slack reuses the `trigger_id` when it delivers a command twice, so the inbox can deduplicate on this ID.
-    event: `slack:${command.team_id}:${command.trigger_id}`,
-    identity: identityOf(command.user_id),
-    target: targetOf(command.channel_id),
-    text: readTyped(command.text) || 'help',
-    // This lookup has a short timeout and never throws. If Slack doesn't respond, we fall back to the default language.
-    locales: await ports.membership.localesOf(command.user_id),
-  }
+  const line = await toTypedLine(command, ports.membership)
+
   // Save the response URL, which we reply to in channels where the bot can't post. Do this first, because the reply can
   // be ready as soon as the command is in the inbox.
-  ports.responses.keep(ports.cardKeys.forLine(line.event), command.response_url, command.user_id)
+  const replyCardKey = ports.cardKeys.forLine(line.event)
+  ports.responses.keep(replyCardKey, command.response_url, command.user_id)
 
   // Store the command before acknowledging it. Otherwise a crash in between would silently lose it.
   try {
@@ -70,6 +65,20 @@ async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, 
   // Open a dialog if arguments are missing. This can't go through the inbox, because the `trigger_id` expires after 3
   // seconds. If the dialog fails or is too late, we only log it, since the command's card has a button that opens it.
   await openDialog(ports, command.trigger_id, line.target, () => ports.forms.prepare(line))
+}
+
+async function toTypedLine(command: SlashCommand, membership: SlackMembership): Promise<TypedLine> {
+  return {
+    // Slack reuses the `trigger_id` when it delivers a command twice, so the inbox can deduplicate on this ID.
+    event: `slack:${command.team_id}:${command.trigger_id}`,
+    identity: identityOf(command.user_id),
+    // The channel in which we reply.
+    target: targetOf(command.channel_id),
+    // `/pve` by itself shows the help.
+    text: readTyped(command.text) || 'help',
+    // This lookup has a short timeout and never throws. If Slack doesn't respond, we fall back to the default language.
+    locales: await membership.localesOf(command.user_id),
+  }
 }
 
 /**
@@ -86,7 +95,8 @@ function ignoreOtherWorkspaces(app: App, { membership, log }: ListenPorts): void
     if (cannotTell || teams.includes(ourTeam)) return request.next()
 
     log.warn({ teams }, 'an event from another Slack workspace was ignored')
-    await (request as { ack?: () => Promise<void> }).ack?.()
+    // Slack's SDK has already acknowledged the kinds of events that come without `ack`.
+    if ('ack' in request) await request.ack?.()
   })
 }
 

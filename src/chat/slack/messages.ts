@@ -11,7 +11,7 @@ import type { MessageEvent } from '@slack/types'
 import type { TypedLine } from '../../orders/events.ts'
 import { translate } from '../texts.ts'
 import type { ListenPorts } from './listen.ts'
-import { identityOf, inThread, targetOf, threadKey } from './place.ts'
+import { identityOf, inThread, targetOf, threadKey } from './location.ts'
 import { readDirectMessage, readMention } from './texts.ts'
 
 interface PersonMessage {

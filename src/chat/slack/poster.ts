@@ -14,9 +14,9 @@ import { type GetCardStyle, idOf, type ShownCard, withMovedNote } from '../cards
 import type { SlackClients } from './clients.ts'
 import { classifyFailure, closedThreadCodes, tryCall } from './failure.ts'
 import { listUploads, uploadFiles } from './files.ts'
+import { inThread, MessageLocation, threadOf } from './location.ts'
 import { withMentions } from './mentions.ts'
 import type { RateLimiter } from './pace.ts'
-import { inThread, type MessageLocation, parsePlace, threadOf } from './place.ts'
 import { type Rendered, render, renderFallbacks } from './render.ts'
 import { Retries } from './retries.ts'
 import { cutCode } from './texts.ts'
@@ -36,7 +36,8 @@ interface ListedMessage {
   files?: { title?: string | null }[]
 }
 
-const searchedMessageCount = 50
+/** How we read the messages among which we search. Slack only includes the metadata on request. */
+const pageOptions = { limit: 50, include_all_metadata: true }
 /** The maximum length of a message's `text`, which Slack shows in push notifications. */
 const maxPushLength = 300
 
@@ -65,7 +66,8 @@ export class SlackPoster {
     const reply = await tryCall(this.#postMessage(card, thread), closedThreadCodes)
     if (reply.kind === 'accepted') return reply.value
     // The thread is closed. An earlier attempt may already have fallen back to the channel, so search there first.
-    return (await this.findEarlierPost(card, { isRetry })) ?? this.#postMessage(withMovedNote(card, this.#getStyle))
+    const earlierInChannel = await this.findEarlierPost(card, { isRetry })
+    return earlierInChannel ?? this.#postMessage(withMovedNote(card, this.#getStyle))
   }
 
   async #postMessage(card: ShownCard, thread?: string): Promise<MessageLocation> {
@@ -78,7 +80,7 @@ export class SlackPoster {
 
     // Prefer the channel from the response. A message sent to a user ID can only be edited through the ID of its DM
     // channel.
-    return { channel: posted.channel ?? channel, ts: posted.ts!, root: thread, isPrivate: false }
+    return new MessageLocation({ channel: posted.channel ?? channel, ts: posted.ts, root: thread, isEphemeral: false })
   }
 
   /**
@@ -91,21 +93,23 @@ export class SlackPoster {
     const { message_ts } = await this.#send(card, 'chat.postEphemeral', channel, (body) =>
       this.#clients.main.chat.postEphemeral({ channel, user, ...body, ...inThread(root) }),
     )
-    return { channel, ts: message_ts!, root, isPrivate: true }
+    return new MessageLocation({ channel, ts: message_ts, root, isEphemeral: true })
   }
 
-  async postReply(card: ShownCard, { channel, ts, root }: MessageLocation, body: Rendered): Promise<void> {
-    const reply = { channel, thread_ts: root ?? ts, ...body }
+  async postReply(card: ShownCard, location: MessageLocation, body: Rendered): Promise<void> {
+    const { channel } = location
+    const reply = { channel, thread_ts: location.threadForReplies, ...body }
     await this.#call(card, 'chat.postMessage', channel, () => this.#clients.main.chat.postMessage(reply))
   }
 
   async update(card: ShownCard, { channel, ts }: MessageLocation): Promise<void> {
     // The whole workspace shares one rate limit for edits, so results and questions take priority over progress
     // updates.
-    const waitMs = this.#pace.edit(card.key, isTransientState(card))
+    const isProgress = isTransientState(card)
+    const waitMs = this.#pace.edit(card.key, isProgress)
     if (waitMs > 0) throw new Throttled(waitMs)
 
-    const client = isTransientState(card) ? this.#clients.progress : this.#clients.main
+    const client = isProgress ? this.#clients.progress : this.#clients.main
     await this.#send(card, 'chat.update', channel, (body) => client.chat.update({ channel, ts, ...body }))
   }
 
@@ -127,8 +131,11 @@ export class SlackPoster {
 
     // On a retry, skip the upload if the file is already there. Only check messages after the card, because an earlier
     // screenshot of the same screen has the same title.
-    const laterMessages = isRetry ? await this.#readMessages(channel, thread, ts) : []
-    if (laterMessages.some(({ files }) => files?.some(({ title }) => title === uploads[0]!.title))) return
+    if (isRetry) {
+      const laterMessages = await this.#readMessages(channel, thread, ts)
+      const laterFiles = laterMessages.flatMap(({ files }) => files ?? [])
+      if (laterFiles.some(({ title }) => title === uploads[0]?.title)) return
+    }
 
     await this.#retries.run(`${card.key} upload`, () =>
       health.watch('files.uploadV2', channel, () => uploadFiles(main, uploads, { channel, thread })),
@@ -158,9 +165,11 @@ export class SlackPoster {
   async #search({ key, target, replaced }: ShownCard, thread?: string): Promise<MessageLocation | undefined> {
     const channel = await this.#findChannel(idOf(target))
     // Only search after the `replaced` message. It has the same key, and must not be mistaken for its replacement.
-    const messages = await this.#readMessages(channel, thread, replaced && parsePlace(replaced.posted).ts)
-    const ts = messages.find(({ metadata }) => metadata?.event_payload?.key === key)?.ts
-    return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
+    const afterTs = replaced && MessageLocation.parse(replaced.posted).ts
+    const messages = await this.#readMessages(channel, thread, afterTs)
+    const found = messages.find(({ metadata }) => metadata?.event_payload?.key === key)
+    if (found?.ts === undefined) return undefined
+    return new MessageLocation({ channel, ts: found.ts, root: thread, isEphemeral: false })
   }
 
   /**
@@ -171,25 +180,33 @@ export class SlackPoster {
     if (!/^[UW]/.test(id)) return id
     const { health, main } = this.#clients
     const opened = await health.watch('conversations.open', undefined, () => main.conversations.open({ users: id }))
-    return opened.channel!.id!
+    if (opened.channel?.id === undefined) throw new Error('Slack opened a direct message channel without an ID')
+    return opened.channel.id
   }
 
   /** Returns a page of the messages after `afterTs`: the newest in a channel, or the oldest in a thread. */
   async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<ListedMessage[]> {
+    const { messages = [] } =
+      thread === undefined ? await this.#readChannel(channel) : await this.#readThread(channel, thread, afterTs)
+    return (messages as ListedMessage[]).filter(({ ts }) => Number(ts) > Number(afterTs))
+  }
+
+  #readChannel(channel: string) {
     const { health, main } = this.#clients
-    const page = { channel, limit: searchedMessageCount, include_all_metadata: true }
-    const { messages } = await (thread === undefined
-      ? health.watch('conversations.history', channel, () => main.conversations.history(page))
-      : health.watch('conversations.replies', channel, () =>
-          main.conversations.replies({ ...page, ts: thread, oldest: afterTs }),
-        ))
-    return ((messages ?? []) as ListedMessage[]).filter(({ ts }) => Number(ts) > Number(afterTs))
+    return health.watch('conversations.history', channel, () => main.conversations.history({ channel, ...pageOptions }))
+  }
+
+  #readThread(channel: string, thread: string, afterTs: string) {
+    const { health, main } = this.#clients
+    const request = { channel, ts: thread, oldest: afterTs, ...pageOptions }
+    return health.watch('conversations.replies', channel, () => main.conversations.replies(request))
   }
 
   render(card: ShownCard): Rendered {
     const { message, key, mentions } = card
-    const text = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
-    return withMentions({ ...render(message, key, this.#getStyle(card)), text }, mentions)
+    const body = render(message, key, this.#getStyle(card))
+    const pushText = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
+    return withMentions({ ...body, text: pushText }, mentions)
   }
 
   /** Renders and sends a card. If Slack rejects the content, tries simpler versions, down to plain text. */
@@ -200,12 +217,12 @@ export class SlackPoster {
     const full = await tryCall(send(this.render(card)), ['refused'])
     if (full.kind === 'accepted') return full.value
 
-    const fallbacks = renderFallbacks(card.message, card.key).map((body) => withMentions(body, card.mentions))
-    for (const body of fallbacks.slice(0, -1)) {
-      const simpler = await tryCall(send(body), ['refused'])
+    const { withButtons, plain } = renderFallbacks(card.message, card.key)
+    if (withButtons) {
+      const simpler = await tryCall(send(withMentions(withButtons, card.mentions)), ['refused'])
       if (simpler.kind === 'accepted') return simpler.value
     }
-    return send(fallbacks.at(-1)!)
+    return send(withMentions(plain, card.mentions))
   }
 
   /**

@@ -84,15 +84,15 @@ function bodyBlocks(message: Message, language: Language, budget: TextBudget): K
 }
 
 /** Returns the fallbacks for when Slack rejects a card's blocks: its text with the buttons, then the text alone. */
-export function renderFallbacks(message: Message, card: string): Rendered[] {
+export function renderFallbacks(message: Message, card: string): { withButtons?: Rendered; plain: Rendered } {
   const plain = renderPlain(message)
   const buttons = actionBlocks(message, card)
 
   // Only offer the buttons if the text is complete, so that nobody approves a truncated plan.
   const isWhole =
     plain.text.length <= limits.section && plain.text.startsWith(escapePlainBody(message, 2 * limits.section))
-  if (buttons.length === 0 || !isWhole) return [plain]
-  return [{ text: plain.text, blocks: [section(plain.text), ...buttons] }, plain]
+  if (buttons.length === 0 || !isWhole) return { plain }
+  return { withButtons: { text: plain.text, blocks: [section(plain.text), ...buttons] }, plain }
 }
 
 function escapePlainBody(message: Message, maxLength: number): string {

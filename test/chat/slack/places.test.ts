@@ -162,23 +162,23 @@ describe('after an error', () => {
 describe('a card in a thread', () => {
   test('goes below the first message, also if it answers a reply, and a retry finds it there', async () => {
     const root = newCard()
-    const rootPosted = await root.post()
+    const threadRootId = await root.post()
     const { sender, card } = newCard()
     const reply = card({}, { thread: root.key })
 
-    const posted = await sender.post(reply, false, rootPosted)
-    expect(await sender.post(reply, true, rootPosted)).toBe(posted)
+    const posted = await sender.post(reply, false, threadRootId)
+    expect(await sender.post(reply, true, threadRootId)).toBe(posted)
     await sender.post(newCard().card({}, { thread: reply.key }), false, posted)
 
     expect(root.shownIn('ops')[0]!.replies).toHaveLength(2)
   })
 
   test('that is locked goes to the channel with a note, once', async () => {
-    const rootPosted = await newCard().post()
-    slack.lockThread(tsOf(rootPosted))
+    const threadRootId = await newCard().post()
+    slack.lockThread(tsOf(threadRootId))
     const { sender, card, shownIn } = newCard()
 
-    for (const isRetry of [false, true]) await sender.post(card({}, { thread: 'c-root' }), isRetry, rootPosted)
+    for (const isRetry of [false, true]) await sender.post(card({}, { thread: 'c-root' }), isRetry, threadRootId)
 
     expect(shownIn('ops').map(read)).toEqual([expect.stringContaining('so it continues here')])
   })
@@ -446,25 +446,25 @@ describe('files', () => {
 
   test('of a reply that Slack refuses are posted as text in the same thread', async () => {
     const root = newCard()
-    const rootPosted = await root.post()
+    const threadRootId = await root.post()
     const { sender, card } = newCard()
     const reply = card({ files }, { thread: root.key })
     slack.error('files.getUploadURLExternal', 'missing_scope')
 
-    await sender.attach(reply, await sender.post(reply, false, rootPosted), false)
+    await sender.attach(reply, await sender.post(reply, false, threadRootId), false)
 
     const { args } = slack.calls('chat.postMessage').at(-1)!
-    expect(args).toMatchObject({ thread_ts: tsOf(rootPosted), text: expect.stringMatching(/^a\.txt/) })
+    expect(args).toMatchObject({ thread_ts: tsOf(threadRootId), text: expect.stringMatching(/^a\.txt/) })
   })
 
   test('are not skipped on a retry because an earlier picture in the thread has the same title', async () => {
     const root = newCard()
-    const rootPosted = await root.post()
-    await root.sender.attach(root.card({ image: picture }), rootPosted, false)
+    const threadRootId = await root.post()
+    await root.sender.attach(root.card({ image: picture }), threadRootId, false)
     const { sender, card } = newCard()
     const reply = card({ image: picture }, { thread: root.key })
 
-    await sender.attach(reply, await sender.post(reply, false, rootPosted), true)
+    await sender.attach(reply, await sender.post(reply, false, threadRootId), true)
 
     expect(root.shownIn('ops')[0]!.replies.map((message) => message.files.length)).toEqual([1, 0, 1])
   })
