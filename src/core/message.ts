@@ -8,6 +8,9 @@ import type { TimestampStyle } from './time.ts'
 /**
  * A chat message. Format any time in its texts with `timestampMarkup` (time.ts), so that each reader sees it in their
  * own time zone.
+ *
+ * This is the content only. Where it appears, such as in which thread, is up to its `Card`. A feature that needs a key
+ * of its own in the web chat's API adds it with `declare module`.
  */
 export interface Message {
   title: string
@@ -30,22 +33,15 @@ export interface Message {
   image?: { alt: string; url: string }
   /** Files that the chat attaches, for content to save or paste elsewhere, such as a report. */
   files?: AttachedFile[]
-  /** The ID of the card in whose thread this message belongs. */
-  thread?: string
   job?: string
   incident?: string
   /** The status of the incident on this card. `state` is its severity, which an acknowledgement doesn't change. */
   incidentState?: 'open' | 'acknowledged' | 'resolved'
   /**
-   * When the countdown to a shutdown ends (ISO 8601). This is real time even in the lab, where cards show simulated
-   * times.
+   * When Quorum goes ahead with what the card announces, unless a user cancels it (ISO 8601). This is real time even in
+   * the lab, where cards show simulated times.
    */
   countdownEndsAt?: string
-  /**
-   * The number of the lesson that this text is from, or 0 for the exam. It lets a page that already shows the lesson
-   * next to the chat avoid repeating it.
-   */
-  lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError
   /**
@@ -57,8 +53,6 @@ export interface Message {
   request?: Requested
   /** On a job's card, the command's English name without arguments, such as `cluster join`. */
   command?: string
-  /** The command that the first button runs, if that button is the suggested next step in setting up the site. */
-  nextStep?: string
 }
 
 type Parts = Pick<Message, 'text' | 'fields' | 'table'>
@@ -121,7 +115,7 @@ export type Appearance = State | 'offer' | 'acknowledged'
 type AppearanceFields = Pick<Message, 'state' | 'kind' | 'incidentState' | 'countdownEndsAt'>
 
 /**
- * Returns how a card should look. An acknowledged incident still looks urgent during a shutdown countdown, because
+ * Returns how a card should look. An acknowledged incident still looks urgent during a countdown, because
  * acknowledging it doesn't stop the countdown.
  */
 export function appearanceOf(message: AppearanceFields): Appearance {

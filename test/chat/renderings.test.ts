@@ -22,13 +22,13 @@ const english = { language: 'en' } as const
 const spanish = { language: 'es', simulated: 'SIMULADO' } as const
 
 /** One message as each platform is given it. */
-async function drawn(message: Message) {
+async function drawn(message: Message, thread?: string) {
   const written: unknown[] = []
   const sender = webSender(
     { write: async (channel, { audience: _audience, ...entry }) => void written.push({ channel, ...entry }) },
     openWebChat,
   )
-  await sender.post({ key, target: 'web:ops', message, ...(message.thread ? { thread: message.thread } : {}) })
+  await sender.post({ key, target: 'web:ops', message, ...(thread ? { thread } : {}) })
   const web = withPlainTimes(written[0] as ListedMessage)
   return { slack: forSlack(message, key, english), discord: forDiscord(message, key, english), web }
 }
@@ -51,7 +51,7 @@ const problemsOf = ({ slack, discord }: Pick<Awaited<ReturnType<typeof drawn>>, 
 describe('one neutral message, three platforms', () => {
   for (const [name, message] of Object.entries(cards)) {
     test(`${name} looks as it did`, async () => {
-      const now = await drawn(message)
+      const now = await drawn(message, name === 'log' ? key : undefined)
       expect(problemsOf(now)).toEqual([])
       const text = `${JSON.stringify(now, null, 2)}\n`
       expect(text).toBe(await golden(name, text))

@@ -89,7 +89,7 @@ export const cards: Readonly<Record<string, Message>> = {
       ],
     },
   },
-  log: { title: 'Log of web1', state: 'info', log: ['starting', '[INFO] ``` <b> *done*', 'TASK OK'], thread: 'c-1' },
+  log: { title: 'Log of web1', state: 'info', log: ['starting', '[INFO] ``` <b> *done*', 'TASK OK'] },
   form: {
     title: 'vm create',
     state: 'waiting',

@@ -24,7 +24,7 @@ export interface ListenPorts {
   catalogue: Catalogue
   argumentHelp: ArgumentHelp
   /** Returns a card's current content. */
-  card(key: string): Promise<{ message: Message; target?: string } | undefined>
+  card(key: string): Promise<{ message: Message; target?: string; thread?: string } | undefined>
   /** Returns the form for adding a note to a card's incident. If `undefined`, the reply to the click says why. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   /** Returns the form that a `formButton` opens. */

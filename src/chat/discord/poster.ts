@@ -25,7 +25,7 @@ export interface PosterOptions {
   /** A client with the bot token. It must not retry or wait out rate limits, because card delivery does both. */
   rest: Pick<REST, 'get' | 'post' | 'patch' | 'delete'>
   /** Returns a card's current content, whose title we use to name its thread. */
-  card(key: string): Promise<{ message: Message } | undefined>
+  card(key: string): Promise<{ message: Message; thread?: string } | undefined>
 }
 
 export interface Post {

@@ -157,7 +157,7 @@ export class DiscordSender {
 
   /** Posts the card as plain text and then edits in its layout, because push notifications can't show the layout. */
   async #postTextFirst(card: ShownCard, attempt: Attempt): Promise<SendResult> {
-    const push = { ...card.message, title: pushTitleOf(card.message) }
+    const push = { ...card.message, title: pushTitleOf(card) }
     const body = renderPush(push, card.key, this.#options.getStyle(card))
     const result = await this.#postPublicly(toPost(card, [{ body }], attempt), attempt)
     if (result.kind === 'rejected') return result
@@ -288,7 +288,7 @@ export class DiscordSender {
   async #mayHaveReplies({ key, message }: ShownCard, place: MessageLocation): Promise<boolean> {
     if (place.isNotice) return false
     const successor = await this.#options.card(message.replacedBy!)
-    return successor?.message.thread === key || (await this.#poster.inspectChannel(place.message)) !== 'absent'
+    return successor?.thread === key || (await this.#poster.inspectChannel(place.message)) !== 'absent'
   }
 
   #showEphemeral(card: ShownCard, interaction: OpenInteraction | undefined): Promise<ReplyResult> {

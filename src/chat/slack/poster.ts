@@ -205,7 +205,7 @@ export class SlackPoster {
   render(card: ShownCard): Rendered {
     const { message, key, mentions } = card
     const body = render(message, key, this.#getStyle(card))
-    const pushText = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
+    const pushText = cutCode(`${iconOf(message)} ${pushTitleOf(card)}`, maxPushLength)
     return withMentions({ ...body, text: pushText }, mentions)
   }
 

@@ -1,11 +1,12 @@
 /** Builds the text of the push notification for a Slack or Discord message. */
-import type { Message } from '../message.ts'
+import type { Card } from './outbox.ts'
 
 /**
- * Returns the message's title. For an incident alert we append the text, because it names the guests that the title
+ * Returns the card's title. For an incident alert we append the text, because it names the guests that the title
  * only counts. The platform truncates whatever doesn't fit.
  */
-export function pushTitleOf({ title, text, incident, thread }: Message): string {
+export function pushTitleOf({ message, thread }: Pick<Card, 'message' | 'thread'>): string {
+  const { title, text, incident } = message
   const isAlert = incident !== undefined && thread === undefined
   return isAlert && text ? `${title}. ${text.replace(/\s+/g, ' ')}` : title
 }

@@ -18,6 +18,16 @@ import { type AnswerLetter, answerLetters, type Question } from './lesson.ts'
 import { toCardText } from './lessons/markdown.ts'
 import { courseTexts } from './texts.ts'
 
+declare module '../../core/message.ts' {
+  interface Message {
+    /**
+     * The number of the lesson that this text is from, or 0 for the exam. It lets a page that already shows the lesson
+     * next to the chat avoid repeating it.
+     */
+    lesson?: number
+  }
+}
+
 export type LearnButton = keyof typeof courseTexts.en.buttons
 
 /** Builds chat buttons that run `learn` subcommands. For example, `hint` runs `learn hint`. */

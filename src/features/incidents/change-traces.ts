@@ -78,7 +78,7 @@ export class ChangeTraces {
       const language = channels.languageOf(target) ?? 'en'
       const thread = cardKey(incident.id, target)
       const title = interpolate(strings[language].title, { by, line: shortTitle(line) })
-      const message: Message = { title, state: 'queued', thread, incident: incident.id }
+      const message: Message = { title, state: 'queued', incident: incident.id }
       const audience = { cluster: order.cluster }
       await outbox.put({ key: traceKey(order.card, target), target, thread, audience, message, language, order: 0 })
     }

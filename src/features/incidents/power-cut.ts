@@ -19,7 +19,7 @@ export type PowerCutCard = Required<Pick<Message, 'title' | 'state' | 'text' | '
 /** The current state of a power cut. The UPS rule writes the text, because only it knows what it will do next. */
 export interface PowerCut {
   cards: Record<Language, PowerCutCard>
-  /** See `Message.countdownEndsAt`. */
+  /** When the countdown to the shutdown ends. See `Message.countdownEndsAt`. */
   countdownEndsAt?: string | undefined
 }
 

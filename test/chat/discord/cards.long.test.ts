@@ -12,7 +12,7 @@ const refused: Message = {
   state: 'refused',
   error: { code: 'x', says: 'You may not.', hint: 'Ask ana' },
 }
-const line: Message = { title: 'Log of web1', state: 'info', log: ['TASK OK'], thread: 'c-1' }
+const line: Message = { title: 'Log of web1', state: 'info', log: ['TASK OK'] }
 
 const unhandled: unknown[] = []
 process.on('unhandledRejection', (reason) => unhandled.push(reason))

@@ -104,7 +104,7 @@ describe.concurrent('messages', () => {
     const root = await bot.card(({ state }) => state === 'queued', 'the order', 'threads')
     await bot.click('operator', root.id, 'log')
     const line = await bot.card((_, { threadId }) => threadId !== undefined, 'the log', 'threads')
-    expect(line).toMatchObject({ threadId: root.id, message: { thread: root.id } })
+    expect(line).toMatchObject({ threadId: root.id })
   })
 
   test('are all listed, however many there are', async () => {

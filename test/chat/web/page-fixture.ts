@@ -72,8 +72,11 @@ export class PageFixture {
     return this.streams.size
   }
 
-  /** Adds a message and returns its ID. */
-  say(message: Message, from: { author?: string; channel?: string; id?: string } = {}): string {
+  /** Adds a message, optionally as a reply in a `thread`, and returns its ID. */
+  say(
+    { thread, ...message }: Message & { thread?: string },
+    from: { author?: string; channel?: string; id?: string } = {},
+  ): string {
     const id = from.id ?? `m${++this.messageCount}`
     this.list({
       id,
@@ -83,7 +86,7 @@ export class PageFixture {
       message,
       revision: 0,
       at: new Date().toISOString(),
-      ...(message.thread ? { threadId: message.thread } : {}),
+      ...(thread ? { threadId: thread } : {}),
     })
     return id
   }

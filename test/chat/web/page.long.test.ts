@@ -42,7 +42,8 @@ test('replies find their card whatever the order, and a circle of replies loses 
     channel: 'c',
     author: 'quorum',
     revision,
-    message: { title: `${id}${revision}`, state: 'info' as const, ...(thread ? { thread } : {}) },
+    message: { title: `${id}${revision}`, state: 'info' as const },
+    ...(thread ? { threadId: thread } : {}),
   })
   const timeline = merge(new Map(), [entry('r', 'a'), entry('a', undefined, 2), entry('rr', 'r'), entry('x', 'y')])
   const shape = (map: typeof timeline) =>
@@ -132,9 +133,9 @@ test.each<{ rule: string; posted: Posted[]; shown: string[][] }>([
     shown: [['a', 'b', 'c', 'd', 'e', 'f']],
   },
 ])('$rule', ({ posted, shown }) => {
-  const entries = posted.map(({ id, author = 'quorum', ...links }, seq) => {
+  const entries = posted.map(({ id, author = 'quorum', thread, ...links }, seq) => {
     const message: Message = { title: id, state: 'info', ...links }
-    return { id, seq, channel: 'c', author, revision: 1, message }
+    return { id, seq, channel: 'c', author, revision: 1, message, ...(thread ? { threadId: thread } : {}) }
   })
   const threads = groupIntoThreads(merge(new Map(), entries))
   expect(threads.map(({ card, replies }) => [card, ...replies].map(({ id }) => id))).toEqual(shown)
@@ -271,7 +272,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
 
       await card(page, id).getByRole('button', { name: 'Shut down pve1' }).click()
       for (const title of ['Begun', 'Ended']) fixture.say({ title, state: 'info', thread })
-      fixture.edit(id, { ...result(lines), thread })
+      fixture.edit(id, result(lines))
       await card(page, id).getByRole('button', { name: 'Next' }).waitFor()
       await expect.poll(() => isInView(card(page, id))).toBe(true)
     }

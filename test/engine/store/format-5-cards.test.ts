@@ -101,6 +101,15 @@ test('a reply that no chat showed is deleted, also from the cards that wait for 
   expect(await cards.listWaiting('web:general|i-1')).toEqual([])
 })
 
+test('a reply stays in its thread, which its message no longer repeats', async () => {
+  await plant('i-1.5', { title: 'Fenced', state: 'info', thread: 'i-1' }, { thread: 'i-1' })
+  await openStore(store)
+
+  expect(await readBoth('i-1.5')).toEqual(Array(2).fill({ title: 'Fenced', state: 'info' }))
+  expect(await cards.get('i-1.5')).toMatchObject({ thread: 'i-1' })
+  expect(await channels.find('general', 'i-1.5')).toMatchObject({ threadId: 'i-1' })
+})
+
 test("an incident's card without a state gets it from its buttons", async () => {
   const buttons = (...ids: string[]) => ids.map((id) => ({ id, label: id }))
   await plant('i-1', { title: 'A', state: 'failed', incident: 'i-1', actions: buttons('ack', 'note') })

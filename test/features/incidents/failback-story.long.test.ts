@@ -71,7 +71,10 @@ test.each([...inWholeRun('8.4'), '9.2'] as const)(
     expect(visibleText(await chat.answerTo('admin', 'node recover pve3'))).toContain('spare: disk on shared storage')
 
     powerOn(cluster, pve3)
-    const resolved = await waitFor('the end', ({ incident, state, thread }) => !!incident && state === 'ok' && !thread)
+    const resolved = await waitFor(
+      'the end',
+      ({ incident, state }, { threadId }) => !!incident && state === 'ok' && !threadId,
+    )
     const [button] = resolved.message.actions ?? []
     expect(button?.label).toBe('Move 2 guests back to pve3')
     await waitFor('HA to see the node', () => pve3.config.ha.manager.node_status?.pve3 === 'online')

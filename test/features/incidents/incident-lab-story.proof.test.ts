@@ -126,7 +126,7 @@ class KilledInstallation {
 async function readIncident(chat: Chat, channel: string): Promise<string[]> {
   const isCompared = ({ incident, event }: Message) => incident !== undefined && event?.kind !== 'quorum.margin'
   const all = (await chat.messages(channel)).filter(({ message }) => isCompared(message))
-  const describe = ({ thread, state, title, event, actions = [], fields = [] }: Message) =>
+  const describe = ({ state, title, event, actions = [], fields = [] }: Message, thread: string | undefined) =>
     [
       thread === undefined ? 'card' : 'line',
       state,
@@ -135,7 +135,7 @@ async function readIncident(chat: Chat, channel: string): Promise<string[]> {
       ...actions.map(({ id }) => id),
       ...fields.map(({ name }) => name),
     ].join(' | ')
-  return all.map(({ message }) => describe(message)).sort()
+  return all.map(({ message, threadId }) => describe(message, threadId)).sort()
 }
 
 /** Seconds, from `VM 100 (Win11) started on pve2; downtime 2 min 56 s (± 2 s)`. */
@@ -161,7 +161,7 @@ test('a node loses its network: the cards are the same, whether or not bot and w
         const found = await Promise.all(
           chats().map(async (chat) => {
             const messages = await chat.messages('ops').catch(() => [])
-            return messages.find(({ message }) => message.thread !== undefined && fits(message))
+            return messages.find(({ message, threadId }) => threadId !== undefined && fits(message))
           }),
         )
         return found.every((one) => one !== undefined) && (found as NonNullable<(typeof found)[number]>[])
@@ -189,7 +189,8 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   await killed.restart()
   await forBoth((chat, i) =>
     chat.card(
-      ({ incident, actions, thread }) => incident === ids[i] && actions?.at(-1)?.id === 'run.incident.take' && !thread,
+      ({ incident, actions }, { threadId }) =>
+        incident === ids[i] && actions?.at(-1)?.id === 'run.incident.take' && !threadId,
       'the acknowledgement in the other channel',
       'guardia',
     ),
@@ -206,7 +207,11 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   clock.setSpeed(1)
   await until(() => stoppedAt > 0, 'the reset')
   await forBoth((chat, i) =>
-    chat.card((card) => card.incident === ids[i] && !card.thread && !showsRunningVm(card), 'the stopped VM', 'ops'),
+    chat.card(
+      (card, { threadId }) => card.incident === ids[i] && !threadId && !showsRunningVm(card),
+      'the stopped VM',
+      'ops',
+    ),
   )
   clock.setSpeed(0)
 
@@ -242,7 +247,11 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   await forBoth(async (chat, i) => {
     const exported = await chat.card(({ title }) => title === `Export of incident ${ids[i]}`, 'the export', 'ops')
     expect(exported.message.log!.join('\n')).toContain('Time to acknowledge')
-    await chat.card(({ incident, state, thread }) => incident === ids[i] && state === 'ok' && !thread, 'the end', 'ops')
+    await chat.card(
+      ({ incident, state }, { threadId }) => incident === ids[i] && state === 'ok' && !threadId,
+      'the end',
+      'ops',
+    )
   })
 
   const kinds = ['node.lost', 'node.fencing', 'node.fenced', 'guest.recovered', 'node.back', 'guest.moved']

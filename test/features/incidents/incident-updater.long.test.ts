@@ -151,8 +151,9 @@ test('an incident has a card in every channel of its cluster, in its language, w
     event: { kind: 'node.lost', cluster: 'main', severity: 'critical', node: 'pve1', at: '2026-01-01T00:00:00.000Z' },
     actions: [{ id: 'ack' }, { id: 'run.node.wake.pve1' }, { id: 'note' }, { id: 'resolve' }],
   })
-  expect((await installation.cards.get(`${english}.3`))!.message).toMatchObject({
-    thread: english,
+  const reply = (await installation.cards.get(`${english}.3`))!
+  expect(reply.thread).toBe(english)
+  expect(reply.message).toMatchObject({
     incident: incident!.id,
     event: { kind: 'guest.recovered', guest: 'vm:100', from: 'pve1', to: 'pve2', at: '2026-01-01T00:00:00.000Z' },
   })
@@ -649,7 +650,7 @@ describe('posting', () => {
 
   test('puts the card before its replies, each change with a higher order, and no reply twice', async () => {
     const { post } = startRecording()
-    const reply = { thread: 'ID.web.general', message: { thread: 'ID.web.general' } }
+    const reply = { thread: 'ID.web.general' }
     const first = await post('web:general', failover[0]!)
     expect(first).toMatchObject([
       { key: 'ID.web.general', order: 1 },

@@ -98,7 +98,7 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   await report('node.lost', { node: 'pve1' })
   const onSlack = await cardWith(slack, 'ops', 'Nodo pve1 fuera de línea')
   const inDiscord = await onDiscord('Node pve1 offline')
-  const web = await bot.card(({ incident, thread }) => incident !== undefined && !thread, 'the card', 'ops')
+  const web = await bot.card(({ incident }, { threadId }) => incident !== undefined && !threadId, 'the card', 'ops')
   const id = web.message.incident!
 
   // The people on call get a direct message, and can act there.
@@ -114,7 +114,8 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   await slack.until(() => read(slack.messages(dm)[0]).includes('reconocido por ana'))
   await slack.until(() => read(cardOf(onSlack.ts)).includes('reconocido por ana'))
   const acked = await bot.card(
-    ({ incident, actions, thread }) => incident === id && actions?.at(-1)?.id === 'run.incident.take' && !thread,
+    ({ incident, actions }, { threadId }) =>
+      incident === id && actions?.at(-1)?.id === 'run.incident.take' && !threadId,
     'the acknowledgement',
     'ops',
   )

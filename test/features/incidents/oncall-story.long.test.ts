@@ -85,7 +85,9 @@ const actions = (id: string) =>
 /** Waits until the card of the node's incident contains this. */
 const card = (node: string, says: RegExp) =>
   advanceUntil(async () => {
-    const cards = (await bot.messages('ops')).filter(({ message }) => message.incident !== undefined && !message.thread)
+    const cards = (await bot.messages('ops')).filter(
+      ({ message, threadId }) => message.incident !== undefined && !threadId,
+    )
     return cards.findLast(({ message }) => message.title.includes(node) && says.test(visibleText(message)))
   }, `${node}: ${says}`)
 

@@ -36,7 +36,7 @@ test('the push text of an alert names the guests', async () => {
   lab.apply('cutPower', 'pve2')
   await lab.pass(30)
 
-  expect(pushTitleOf(lab.card())).toMatch(/^Node pve2 offline: 2 VMs affected\. web1 and db1 are down/)
+  expect(pushTitleOf({ message: lab.card() })).toMatch(/^Node pve2 offline: 2 VMs affected\. web1 and db1 are down/)
 })
 
 test('a node that only a person can power on gets advice in place of the button', async () => {

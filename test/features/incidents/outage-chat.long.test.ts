@@ -34,7 +34,7 @@ test('after a loss of quorum the card in the chat offers the way out, and its St
   await until(async () => (await redis.exists('outage:watch:main:kept')) === 1, 'the watcher to see the cluster')
   const cardWith = (what: string, fits: (message: Message) => unknown) =>
     chat.card(
-      (message) => message.event?.kind === 'quorum.lost' && !message.thread && Boolean(fits(message)),
+      (message, { threadId }) => message.event?.kind === 'quorum.lost' && !threadId && Boolean(fits(message)),
       what,
       'ops',
     )

@@ -98,7 +98,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
     ${listed.onlyTo && html`<p class="marks">${strings.onlyYou}</p>`}
     <${CardBody} message=${message} />
     <${CardActions} listed=${listed} clicks=${clicks} />
-    <${Footer} message=${message} />
+    <${Footer} message=${message} isReply=${listed.threadId !== undefined} />
   </article>`
 }
 
@@ -192,12 +192,12 @@ function Picture({ image }: { image: { alt: string; url: string } }): VNode {
 }
 
 /** Shows who requested the card and with which command, and the ID of its job or incident. */
-function Footer({ message }: { message: Message }): VNode | null {
+function Footer({ message, isReply }: { message: Message; isReply: boolean }): VNode | null {
   const { strings, studentName } = usePage()
-  const { request, thread, state, job, incident } = message
+  const { request, state, job, incident } = message
   const isDone = state === 'ok' || state === 'info'
   // Only show the ID outside a thread, and not for a job that has succeeded.
-  const hasReference = !thread && (incident || (job && !isDone))
+  const hasReference = !isReply && (incident || (job && !isDone))
   if (!request && !hasReference) return null
 
   const showCommand = incident ? `incident show ${incident}` : `job show ${job}`

@@ -40,8 +40,6 @@ export function newestOf(entries: Iterable<{ at?: string }>): string {
   return newest
 }
 
-const parentOf = ({ threadId, message }: ChatMessage): string | undefined => threadId ?? message.thread
-
 /**
  * Removes each card whose successor (`replacedBy`) has arrived, and moves its replies to the successor.
  *
@@ -75,7 +73,7 @@ interface Slot {
 function assignSlots(entries: readonly ChatMessage[]): Map<string, Slot> {
   const slotsById = new Map<string, Slot>()
   for (const [index, entry] of entries.entries()) {
-    slotsById.set(entry.id, { entry, index, parent: parentOf(entry), replacedIds: [] })
+    slotsById.set(entry.id, { entry, index, parent: entry.threadId, replacedIds: [] })
   }
 
   for (const { id, message } of entries) {

@@ -1,6 +1,7 @@
 /**
  * Converts the stored cards and the web chat's copies of them: each gets one form, offers get their own kind, and the
- * commands on their buttons lose `limit:`. A reply that no chat showed is deleted.
+ * commands on their buttons lose `limit:`. A reply that no chat showed is deleted, and other replies no longer repeat
+ * their thread inside their message.
  *
  * A card keeps its version, so it isn't sent again. Its buttons keep their IDs, which Slack and Discord have stored.
  */
@@ -17,6 +18,7 @@ import { listSealed, openField, replaceIfChanged } from './signed-records.ts'
 import { withoutCountdown } from './timers.ts'
 
 type OldCard = Omit<Card, 'key' | 'order'> & { message: OldMessage }
+type OldBody = MessageBody & { message: OldMessage }
 
 export async function* findCards(context: StoreContext): AsyncGenerator<Conversion> {
   const { redis, prefix } = context
@@ -39,12 +41,12 @@ export async function* findChannelMessages(context: StoreContext): AsyncGenerato
     const channel = name.slice(0, -':bodies'.length)
     for (const [field, sealed] of Object.entries(await redis.hgetall(key))) {
       const stored = { kind: 'message', id: `${channel}/${field}`, key, field, sealed }
-      const record = openField<MessageBody & { message: OldMessage }>(stored, context)
+      const record = openField<OldBody>(stored, context)
       if (!record) continue
 
       const { kind, id, value: body } = record
       if (body.message.isForPrograms) yield { kind, id, apply: () => deleteMessage(channel, field, context) }
-      else yield* replaceIfChanged(record, { ...body, message: convertMessage(body.message) })
+      else yield* replaceIfChanged(record, convertBody(body))
     }
   }
 }
@@ -52,6 +54,12 @@ export async function* findChannelMessages(context: StoreContext): AsyncGenerato
 function deleteMessage(channel: string, id: string, { redis, prefix }: StoreContext): Promise<unknown> {
   const { order, bodies, revisions, times } = channelKeys(prefix, channel)
   return redis.multi().zrem(order, id).hdel(bodies, id).hdel(revisions, id).hdel(times, id).exec()
+}
+
+function convertBody(old: OldBody): OldBody {
+  const body = { ...old, message: convertMessage(old.message) }
+  if (old.message.thread !== undefined) body.threadId ??= old.message.thread
+  return body
 }
 
 function convertCard(old: OldCard): OldCard {
@@ -63,7 +71,7 @@ function convertCard(old: OldCard): OldCard {
   return card
 }
 
-function convertMessage(old: OldMessage): Message {
+function convertMessage({ thread: _thread, ...old }: OldMessage): Message {
   // An offer's command is on a hidden button, so convert offers first.
   const message = withoutCountdown(toOneForm(convertOffer(old)))
   const { actions, error, request } = message

@@ -29,6 +29,8 @@ export interface OldMessage extends Message, Hideable {
   isLogForPrograms?: true
   /** If set, something couldn't be read, so the chats showed the state `ok` as `info`. */
   isPartlyUnknown?: true
+  /** Repeated the thread that is stored with the message. */
+  thread?: string
 }
 
 export function toOneForm(old: OldMessage): Message {

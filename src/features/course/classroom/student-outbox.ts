@@ -47,7 +47,4 @@ const isAnswerToCommand = ({ key }: Card): boolean => /^c-\w+$/.test(key)
  * Takes a card out of its thread. Otherwise a student who moves through the course by clicking buttons would end up
  * doing all of it in the thread of the first card.
  */
-function withoutThread({ thread, ...card }: Card): Card {
-  const { thread: _, ...message } = card.message
-  return { ...card, message }
-}
+const withoutThread = ({ thread: _thread, ...card }: Card): Card => card

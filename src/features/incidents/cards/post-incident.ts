@@ -71,7 +71,7 @@ function isRedundant({ newestEntry, isShared }: ThreadReply): boolean {
 
 function buildReplyCard(incident: Incident, mainCard: Card, reply: ThreadReply): Card {
   const thread = mainCard.key
-  const message: Reply = { ...reply.message, thread }
+  const message: Reply = { ...reply.message }
 
   // Give the start and end of one process the same topic, so that "pve1 is fenced" replaces "Fencing pve1" in the chat.
   const firstNumber = findFirstReplyNumber(reply.newestEntry, incident.timeline)

@@ -32,7 +32,7 @@ export async function askToResolve(
     { id: 'confirm', label: actions.resolve, style: 'danger' } as const,
     { id: 'cancel', label: actions.cancel } as const,
   ]
-  const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons, thread } as const
+  const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons } as const
   const order = CardStage.waiting
   await outbox.put({
     key: thread.replace('.', questionKeyInfix),
@@ -53,7 +53,7 @@ export async function closeQuestion(
   { outbox }: DispatchServices,
 ): Promise<void> {
   const thread = key.replace(questionKeyInfix, '.')
-  const message = { title, state: 'info', thread } as const
+  const message = { title, state: 'info' } as const
   const audience = (await outbox.find(key))?.audience
   await outbox.put({ key, target, thread, audience, language, order: CardStage.decided, message })
 }

@@ -169,7 +169,9 @@ describe('a reading of the cluster after the loss of pve1', () => {
     [{ running: undefined, stopRequestedAt: 1 }, true],
   ])('counts a guest that is seen as %j as taken down by it: %s', async (seen, ranBefore) => {
     const loss = { kind: 'node.lost', node: 'pve1', cluster: 'main', key: '', severity: 'critical', at: at(0) } as const
-    expect((await createObserver([guest(100, seen)]).readNodesAndGuests([loss], [])).guests).toMatchObject([{ ranBefore }])
+    expect((await createObserver([guest(100, seen)]).readNodesAndGuests([loss], [])).guests).toMatchObject([
+      { ranBefore },
+    ])
   })
 
   test.each([

@@ -276,7 +276,7 @@ export class PageService implements Pages {
       request: commandReply.message.request,
     }
     const card = { key, target, audience, language, message, order: getCardOrder(page) }
-    await outbox.put(thread === undefined ? card : { ...card, thread, message: { ...message, thread } })
+    await outbox.put(thread === undefined ? card : { ...card, thread })
   }
 }
 
