@@ -25,8 +25,8 @@ import {
   type CardStore,
   type DeliveryJobData,
   deliveryQueue,
+  deliveryThreadOf,
   type StoredCard,
-  threadIdOf,
 } from './outbox.ts'
 
 /**
@@ -193,7 +193,7 @@ class Delivery {
       return undefined
     }
 
-    if (threadIdOf(card) !== threadId) {
+    if (deliveryThreadOf(card) !== threadId) {
       log.error({ card: key }, 'a card was waiting in another thread; removed from it')
       await this.#cards.removeFromWaiting(threadId, key)
       return undefined
@@ -267,7 +267,7 @@ class Delivery {
 
     log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
     if (messageId === undefined) await this.#sender.onRefused?.(card, reason)
-    await this.#cards.removeFromWaiting(threadIdOf(card), key)
+    await this.#cards.removeFromWaiting(deliveryThreadOf(card), key)
 
     // Requeue the card if a newer state was stored meanwhile. That may be the result, so it needs its own attempt.
     const newest = await this.#cards.get(key)
@@ -280,7 +280,7 @@ class Delivery {
 
     if (card.posted === undefined) {
       // Throw to retry while the card is still waiting. If we've given up on the card, give up on its files too.
-      const waiting = await this.#cards.listWaiting(threadIdOf(card))
+      const waiting = await this.#cards.listWaiting(deliveryThreadOf(card))
       if (waiting.includes(key)) throw new Error('the text of the card is not sent yet')
       return { kind: 'done' }
     }

@@ -45,7 +45,7 @@ export interface StoredCard extends Card {
   hiddenActions?: ActionId[]
 }
 
-/** The data of a delivery job: the ID of a thread with unsent cards, or the key of a card with files to upload. */
+/** The data of a delivery job: the ID of a thread to deliver (`lane`), or the key of a card with files to upload. */
 export type DeliveryJobData = { lane: string } | { filesOf: string }
 
 type PutResult = 'stored' | 'unchanged' | 'outdated'
@@ -60,7 +60,7 @@ const jobOptions = { attempts: 100_000, backoff: { type: 'delivery' }, removeOnC
  * Returns the ID of the thread in which the card is delivered, in the form `TARGET|KEY`. `KEY` is the card that starts
  * the thread, or the first card of the pasted block that it belongs to.
  */
-export const threadIdOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
+export const deliveryThreadOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
   `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
 /** Returns the platform prefix of a target or thread ID, such as `slack`. */
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
@@ -83,7 +83,7 @@ export class BullOutbox implements Outbox {
   async put(card: Card, condition?: PutCondition): Promise<boolean> {
     const result = await this.#cards.put(card, condition)
     if (result === 'stored') {
-      const threadId = threadIdOf(card)
+      const threadId = deliveryThreadOf(card)
       const job = await this.queueDelivery(threadId)
       // Deliver results and questions without delay. Only the transient states (queued, running, stale) can wait.
       if (!isTransientState(card)) await this.resumeHeldThread(threadId, job)
@@ -106,7 +106,7 @@ export class BullOutbox implements Outbox {
     if (!card || !listButtonIds(card).includes(action)) return
 
     await this.#cards.setButtonVisibility(card, action, visibility)
-    await this.queueDelivery(threadIdOf(card))
+    await this.queueDelivery(deliveryThreadOf(card))
   }
 
   /**
@@ -266,7 +266,7 @@ export class CardStore {
   #listScriptKeys(card: Card): string[] {
     return [
       this.#cardKey(card.key),
-      this.#unsentKey(threadIdOf(card)),
+      this.#unsentKey(deliveryThreadOf(card)),
       this.#threadsKey(platformOf(card.target)),
       `${this.#prefix}:lane-counter`,
     ]
@@ -288,7 +288,7 @@ export class CardStore {
     const keys = this.#listScriptKeys(card)
     const signed = this.#recordCrypto.wrap('card', key, content)
     const buttonIds = ` ${listButtonIds(card).join(' ')} `
-    const args = [key, signed, order, threadIdOf(card), keepSeconds, ifVersion ?? '', buttonIds]
+    const args = [key, signed, order, deliveryThreadOf(card), keepSeconds, ifVersion ?? '', buttonIds]
     const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
     if (result === 'stored') this.#track(key, { revision: version })
     return result
@@ -298,7 +298,15 @@ export class CardStore {
     const keys = this.#listScriptKeys(card)
     // The mark is signed, so that someone with access to Redis can't hide a button.
     const mark = visibility === 'hidden' ? this.#recordCrypto.wrap('hidden', card.key, action) : ''
-    await this.#redis.eval(buttonScript, keys.length, ...keys, card.key, `hidden:${action}`, mark, threadIdOf(card))
+    await this.#redis.eval(
+      buttonScript,
+      keys.length,
+      ...keys,
+      card.key,
+      `hidden:${action}`,
+      mark,
+      deliveryThreadOf(card),
+    )
   }
 
   async #readRevision(key: string): Promise<RecordState | undefined> {
@@ -405,14 +413,14 @@ export class CardStore {
     const platform = platformOf(card.target)
     this.#sentCounts.set(platform, this.countSent(platform) + 1)
 
-    const keys = [this.#cardKey(card.key), this.#unsentKey(threadIdOf(card))]
+    const keys = [this.#cardKey(card.key), this.#unsentKey(deliveryThreadOf(card))]
     const args = [card.key, String(card.version), this.#recordCrypto.wrap('posted', card.key, messageId)]
     await this.#redis.eval(sentScript, keys.length, ...keys, ...args)
   }
 
   /** Makes a card the first unsent one of its thread, for when its latest state may not have been shown. */
   async requeue(card: Card): Promise<void> {
-    const threadId = threadIdOf(card)
+    const threadId = deliveryThreadOf(card)
     await this.#redis
       .multi()
       .zadd(this.#unsentKey(threadId), 0, card.key)

@@ -203,7 +203,8 @@ export class Watcher {
   async #reportLongGap(previousState: WatchState | undefined, state: WatchState): Promise<void> {
     const { pollMs, onMonitoringGap } = this.#options
     const gap = state.unwatched
-    if (gap === undefined || gap === previousState?.unwatched) return
+    const previousGap = previousState?.unwatched
+    if (gap === undefined || gap === previousGap) return
 
     if (gap.untilMs - gap.fromMs > pollMs + minReportedGapMs) await onMonitoringGap?.(gap)
   }

@@ -94,7 +94,7 @@ function moveAdviceLast(card: Message, context: RenderContext): Message {
   return { ...card, text: `${text}\n${detailsText}`.trim(), fields: [...facts, ...advice] }
 }
 
-/** Returns the labels "What happens next" (`next`) and "What to do" (`action`). */
+/** Returns the labels for what happens next (`next`) and for what to do (`action`). */
 const getAdviceLabels = ({ strings }: RenderContext) => strings.ha.outlook.labels
 
 /**
