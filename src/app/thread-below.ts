@@ -3,7 +3,7 @@
  * Discord identify a thread by their ID for its first message.
  */
 import * as discord from '../chat/discord/place.ts'
-import * as slack from '../chat/slack/place.ts'
+import * as slack from '../chat/slack/location.ts'
 import { platformOf } from '../engine/messaging/outbox.ts'
 import type { Runtime } from './runtime.ts'
 
@@ -17,7 +17,7 @@ export async function findThreadBelow(key: string, { cards }: Runtime): Promise<
 
   switch (platformOf(card.target)) {
     case 'slack': {
-      const { channel, ts } = slack.parsePlace(card.posted)
+      const { channel, ts } = slack.MessageLocation.parse(card.posted)
       return slack.threadKey(channel, ts)
     }
     case 'discord':

@@ -187,7 +187,7 @@ async function showLog(
   )
   const log = await jobs.log(id, maxLogLines)
 
-  const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id, thread }
+  const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id }
   if (log.length > 0) message.log = log
   else message.text = common.logEmpty
 

@@ -65,7 +65,7 @@ async function notify(order: Order, { reason, people, message }: Notification, o
     language,
     mentions,
     audience,
-    message: { ...message, thread },
+    message,
     order: CardStage.final,
   })
 }
@@ -170,10 +170,7 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
     message: note,
     order: stage,
   }
-  if (thread !== undefined) {
-    card.thread = thread
-    note.thread = thread
-  }
+  if (thread !== undefined) card.thread = thread
   await outbox.put(card)
 }
 

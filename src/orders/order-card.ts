@@ -49,10 +49,7 @@ export async function showOnCard(
   if (order.isConfidential) card.isConfidential = true
   if (order.block !== undefined) card.block = order.block
   if (order.dueAtMs !== undefined) card.neededAtMs = order.dueAtMs
-  if (thread !== undefined) {
-    card.thread = thread
-    card.message.thread = thread
-  }
+  if (thread !== undefined) card.thread = thread
 
   const needsNoRole = catalogue.get(order.path)?.command.role === 'anyone'
   const isStored = await (needsNoRole ? putReply(card, order.requester, services) : outbox.put(card))

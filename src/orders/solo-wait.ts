@@ -49,7 +49,6 @@ export async function notifyOfWaitEnd(card: string, soloFrom: number, services: 
     state: 'waiting',
     text: interpolate(common.soloReadyText, { time: timestampMarkup(pending.expiresAt, pending.order) }),
     actions: question.actions,
-    thread,
   }
 
   const note: Card = { key: getNoteKey(pending, services), target, thread, language, message, order: CardStage.waiting }

@@ -63,7 +63,7 @@ async function showNote({ isQuestion, asker, thread, ...place }: NotePlace, serv
 
   if (!card) {
     const inThread = thread === undefined ? {} : { thread }
-    const message: Message = { title: common.waitingForProxmox, state: 'running', ...inThread }
+    const message: Message = { title: common.waitingForProxmox, state: 'running' }
     await putReply({ ...place, ...inThread, audience: { asker }, message, order: CardStage.interim }, asker, services)
   } else if (card.order === CardStage.interim) {
     // Add the note to a progress card that has no text. Commands without a cluster, such as `doctor`, show such cards.

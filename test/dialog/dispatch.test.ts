@@ -141,7 +141,7 @@ describe.concurrent('a typed line', () => {
     const { say, message, cards } = toyDispatch(testRedis)
     for (const line of ['toy read', 'toy nothing', 'toy change', 'toy destroy 100', 'toy change 100']) {
       const card = await say('web:ana', line, { thread: 'c-root' })
-      expect(await cards.get(card)).toMatchObject({ thread: 'c-root', message: { thread: 'c-root' } })
+      expect(await cards.get(card)).toMatchObject({ thread: 'c-root' })
       expect(await message(card)).toBeDefined()
     }
   })

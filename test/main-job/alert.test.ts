@@ -54,7 +54,7 @@ const readHaService = () => node('pve1').config.ha.manager.service_status?.['vm:
 const waitForCard = (title: RegExp, channel = 'ops') =>
   chat.card((card) => card.incidentState !== undefined && title.test(card.title), `the card ${title}`, channel)
 const waitForReply = (title: RegExp) =>
-  chat.card((reply) => reply.thread !== undefined && title.test(reply.title), `the reply ${title}`, 'ops')
+  chat.card((reply, { threadId }) => threadId !== undefined && title.test(reply.title), `the reply ${title}`, 'ops')
 const readField = ({ fields }: Message, name: string) => fields?.find((field) => field.name === name)?.value
 
 beforeAll(async () => {

@@ -89,9 +89,8 @@ async function claimCard({ key }: Card, { event }: Click, { conversations }: Dis
  * finds its button.
  */
 async function closeCard(card: Card, message: Message, { outbox }: DispatchServices): Promise<void> {
-  const threadedMessage = card.thread === undefined ? message : { ...message, thread: card.thread }
   // `order` is the card's stage. It must not go backwards, or the update would be dropped.
-  await outbox.put({ ...card, message: threadedMessage, order: Math.max(card.order, CardStage.decided) })
+  await outbox.put({ ...card, message, order: Math.max(card.order, CardStage.decided) })
 }
 
 /** Runs the offered commands in order and returns the keys of their cards, which appear where the block was pasted. */

@@ -77,7 +77,7 @@ export async function askIfStillRunning(
       expiresAtMs: services.now() + services.decisionTimeoutMs,
     }
     const card = { key, target, language, onlyTo, block, message, order: CardStage.waiting }
-    await services.outbox.put(thread === undefined ? card : { ...card, thread, message: { ...message, thread } })
+    await services.outbox.put(thread === undefined ? card : { ...card, thread })
   }
 
   for (const line of others) await answerAsNotRun(toRequest(line, locale, services), { says, shownCard: key }, services)

@@ -51,10 +51,7 @@ type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'on
 export async function putAnswer(answer: Answer, attempt: UserRequest, services: DispatchServices): Promise<void> {
   const { card: key, identity, target, thread, locale } = attempt
   const card: Card = { ...answer, key, target, language: locale.language, order: stageOf(attempt, CardStage.waiting) }
-  if (thread !== undefined) {
-    card.thread = thread
-    card.message = { ...answer.message, thread }
-  }
+  if (thread !== undefined) card.thread = thread
 
   // An error on a card that the channel has seen keeps that card's readers.
   if (attempt.isPublic)

@@ -154,7 +154,7 @@ export class RunCard {
       thread,
       language,
       order: lastCallWins,
-      message: { ...message, job: id, thread },
+      message: { ...message, job: id },
     }
     // Mention the requester when the job is waiting for them to act, but not again in reminders.
     if (message.state === 'waiting' && !isReminder) replyCard.mentions = [requester]

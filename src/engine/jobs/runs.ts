@@ -71,7 +71,7 @@ export function jobCard(record: JobRecord, order: number, message: Message): Car
     card.onlyTo = record.requester
     card.isConfidential = true
   }
-  return thread === undefined ? card : { ...card, thread, message: { ...jobMessage, thread } }
+  return thread === undefined ? card : { ...card, thread }
 }
 
 /**

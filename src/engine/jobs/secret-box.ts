@@ -223,7 +223,7 @@ export class SecretBox implements Secrets {
 function addressPrivately({ person, target, thread }: StoredRequest, message: Message) {
   if (person.startsWith('discord:')) return { target: person, origin: { target, thread }, message }
   if (thread === undefined) return { target, onlyTo: person, message }
-  return { target, thread, onlyTo: person, message: { ...message, thread } }
+  return { target, thread, onlyTo: person, message }
 }
 
 /** Returns the values that the encrypted secret is bound to. Decryption fails if any of them differs. */

@@ -24,12 +24,12 @@ import type { Incident } from '../incidents/incidents.ts'
 import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import { outlookCluster, outlookGuestsOfNode, outlookNode } from '../incidents/outlook-facts.ts'
 import { isUnderWay, readOwnActs } from '../incidents/own-acts.ts'
-import { type ClusterReading, readCluster } from '../incidents/read-cluster.ts'
+import { type NodesAndGuests, readCluster } from '../incidents/read-cluster.ts'
 import { warnOfLeftIgnored } from '../power/left-ignored.ts'
 import { leavesGuestOff } from '../power/planned-outage.ts'
 
 interface Sources {
-  reading: ClusterReading
+  reading: NodesAndGuests
   resources: Resources
   openIncidents: Incident[]
   outage: StorageOutage | undefined
@@ -129,7 +129,7 @@ async function readSources({ proxmox, services, cluster, caller, signal }: Commo
 }
 
 function groupNodes(
-  { nodes, cutOffNodes = [], lateNodes = [] }: ClusterReading,
+  { nodes, cutOffNodes = [], lateNodes = [] }: NodesAndGuests,
   spares: readonly string[],
 ): NodeGroups {
   const neededNodes = withoutSpares(nodes, spares)

@@ -13,9 +13,9 @@ import type { Identity } from '../../core/roles.ts'
 import type { RemoteStore } from '../../engine/messaging/remote-answers.ts'
 import { openQueue, type Queue } from '../../engine/store/queues.ts'
 import { SealedHash } from '../../engine/store/sealed-hash.ts'
+import type { MonitoringGap } from '../watch/monitoring-gap.ts'
 import { openSignalStore } from '../watch/signals/signal-store.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
-import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 import type { Report, Snoozes } from './report.ts'
 
 /** A health report that is posted to a channel on a schedule. A channel has at most one per cluster. */
@@ -64,7 +64,7 @@ export interface HealthStore {
   tokens(cluster: string): Promise<TokenState>
   saveTokens(cluster: string, state: TokenState): Promise<void>
   /** Returns the latest periods in which Quorum didn't monitor the cluster, oldest first. */
-  unwatched(cluster: string): Promise<UnwatchedPeriod[]>
+  unwatched(cluster: string): Promise<MonitoringGap[]>
   /** Returns the cluster watcher's latest record of which guests respond. */
   signals?(cluster: string): Promise<ClusterSignals | undefined>
   snoozes(cluster: string): Promise<Snoozes>
@@ -144,12 +144,12 @@ export class RedisHealthStore implements HealthStore {
     return this.#write('health-tokens', cluster, state)
   }
 
-  async unwatched(cluster: string): Promise<UnwatchedPeriod[]> {
-    return (await this.#read<{ periods: UnwatchedPeriod[] }>('health-unwatched', cluster))?.periods ?? []
+  async unwatched(cluster: string): Promise<MonitoringGap[]> {
+    return (await this.#read<{ periods: MonitoringGap[] }>('health-unwatched', cluster))?.periods ?? []
   }
 
   /** Saves a period. Replaces any that it overlaps, which are earlier versions of the same period. */
-  async saveUnwatched(cluster: string, period: UnwatchedPeriod): Promise<void> {
+  async saveUnwatched(cluster: string, period: MonitoringGap): Promise<void> {
     const others = (await this.unwatched(cluster)).filter(
       ({ fromMs, untilMs }) => untilMs <= period.fromMs || fromMs >= period.untilMs,
     )

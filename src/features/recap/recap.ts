@@ -5,7 +5,7 @@
  */
 import type { AuditedGuest, Who } from '../../core/audit.ts'
 import type { Incident } from '../incidents/incidents.ts'
-import type { UnwatchedPeriod } from '../watch/unwatched.ts'
+import type { MonitoringGap } from '../watch/monitoring-gap.ts'
 
 /** The guest changes for which we have a specific sentence, such as "Ana rebooted web1". */
 export const guestVerbs = [
@@ -110,7 +110,7 @@ export interface FailedBackup {
 export type RecapGap =
   // The cluster didn't respond, audit entries were tampered with, or we can't tell whose backups failed in a job.
   | { kind: 'cluster' | 'modifiedTrail' | 'backupLogs' }
-  | { kind: 'unwatched'; period: UnwatchedPeriod }
+  | { kind: 'unwatched'; period: MonitoringGap }
   // These nodes' tasks couldn't be read. `areSpares` is set if they are all powered off on purpose.
   | { kind: 'nodes'; nodes: string[]; areSpares?: true }
   | { kind: 'oldTasks'; nodes: string[]; beforeMs: number }

@@ -330,11 +330,10 @@ async function sendPage(
 
 /** Replies to the "Ask" click with a message addressed only to the asker. */
 async function answerAsker(message: Message, refusal: Card, clicked: Click, services: DispatchServices): Promise<void> {
-  const { thread } = refusal
   await services.outbox.put({
     ...refusal,
     key: answerCardKey(clicked, services),
-    message: thread === undefined ? message : { ...message, thread },
+    message,
     onlyTo: clicked.identity,
   })
 }

@@ -92,7 +92,7 @@ test('the card of a failed node promises a restart only for the guest that can s
   await cluster.clock.advance(15)
   cluster.clock.setSpeed(1)
   const { message } = await chat.card(
-    ({ title, thread }) => !thread && title.startsWith('Node pve1'),
+    ({ title }, { threadId }) => !threadId && title.startsWith('Node pve1'),
     'the incident',
     'general',
     40_000,

@@ -36,7 +36,7 @@ async function notificationsOf(payload: string, { ageMs = 0, requester = 'slack:
   const order = { worker: 'clone', payload, requester, target, plan: 'hash', title: 'Cloning' }
   await installation.ended(await installation.order(order, installation.openJobService(ageMs)))
 
-  const [lane] = await installation.cards.lanes(target.split(':')[0]!)
+  const [lane] = await installation.cards.listWaitingThreads(target.split(':')[0]!)
   const cards = await Promise.all(
     (await installation.cards.listWaiting(lane!)).map((key) => installation.cards.get(key)),
   )

@@ -190,6 +190,6 @@ test.each([
       ['c-1.j-1.remind', undefined],
       ['c-1.j-1.tell', undefined],
     ])
-    expect(cards[0]).toMatchObject({ target: 'slack:C1', thread, language: 'en', message: { job: 'j-1', thread } })
+    expect(cards[0]).toMatchObject({ target: 'slack:C1', thread, language: 'en', message: { job: 'j-1' } })
   },
 )

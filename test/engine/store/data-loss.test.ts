@@ -44,7 +44,7 @@ test('a message of the web chat that Redis loses before it counts as sent is wri
   const sender = webSender(loseFirst(channels.write.bind(channels)), openWebChat)
   const worker = startDelivery({ redis, prefix, cards, outbox, loops: createLoops(), sender, log })
   testRedis.onClose(() => Promise.all([worker.close(true), outbox.close()]))
-  await until(async () => (await cards.lanes('web')).length === 0, 'the delivery')
+  await until(async () => (await cards.listWaitingThreads('web')).length === 0, 'the delivery')
   expect(await channels.after('general', 0)).toMatchObject([{ id: 'a', message }])
 })
 

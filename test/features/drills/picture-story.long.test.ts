@@ -85,7 +85,7 @@ async function postIn(target: string, card: string, language: Language): Promise
   await runtime.outbox.put({ key: card, target, message, language, order: CardStage.final })
   let count = 0
   const postInThread = (name: string, line: object) => {
-    const threaded = { ...line, title: (line as { title: string }).title, state: 'info', thread: card } as const
+    const threaded = { ...line, title: (line as { title: string }).title, state: 'info' } as const
     const key = `${card}.${own.id}.${name}`
     return runtime.outbox.put({ key, target, thread: card, language, order: ++count, message: threaded })
   }
@@ -150,14 +150,15 @@ test('a card that is edited to show the result gets the picture: Slack and Disco
 
 test('in the web chat the picture is in the thread, in `drill report`, and `drill history` shows the trend', async () => {
   await postIn('web:ops', 'c-web', 'es')
-  const isShown = ({ image, thread }: { image?: unknown; thread?: string }) => image !== undefined && thread === 'c-web'
+  const isShown = ({ image }: { image?: unknown }, { threadId }: { threadId?: string }) =>
+    image !== undefined && threadId === 'c-web'
   const line = await bot.card(isShown, 'the picture', 'ops')
   expect(line.message.image!.alt).toBe('Win100: 70 s; Win101: 70 s')
   expectPicture(bytesOf(line.message.image!.url))
   await drills.saveReport(report)
   await bot.say('viewer', 'drill report', 'ops', 'es')
   const again = await bot.card(
-    ({ title, image, thread }) => /^Simulacro superado/.test(title) && !!image && !thread,
+    ({ title, image }, { threadId }) => /^Simulacro superado/.test(title) && !!image && !threadId,
     'the report',
     'ops',
   )
@@ -171,7 +172,7 @@ test('in the web chat the picture is in the thread, in `drill report`, and `dril
   expect(history.message.image!.alt).toMatch(/pve1 apagado ordenado: 70 s$/)
   expect(bytesOf(history.message.image!.url).subarray(1, 4).toString()).toBe('PNG')
   const { message } = await bot.card(
-    ({ files, thread }) => files !== undefined && thread === 'c-web',
+    ({ files }, { threadId }) => files !== undefined && threadId === 'c-web',
     'the files',
     'ops',
   )

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { describeSummary } from '../../../src/core/cards/plan-summary.ts'
 import { type Reply, routeReply } from '../../../src/core/cards/replies.ts'
-import { findFirstLine } from '../../../src/features/incidents/cards/event-steps.ts'
+import { findFirstReplyNumber } from '../../../src/features/incidents/cards/event-steps.ts'
 import type { TimelineEntry } from '../../../src/features/incidents/incidents.ts'
 
 const kind = { name: 'Kind', value: 'shutdown' }
@@ -38,5 +38,5 @@ test.each([
     const about = kind.startsWith('guest') ? { guest: 'vm:100', node: 'pve2', to: 'pve2' } : { node: 'pve1' }
     return { seq: index + 1, line: index + 1, event: { kind, ...about } } as TimelineEntry
   })
-  expect(timeline.map((entry) => findFirstLine(entry, timeline) ?? entry.line)).toEqual(lines)
+  expect(timeline.map((entry) => findFirstReplyNumber(entry, timeline) ?? entry.line)).toEqual(lines)
 })

@@ -43,7 +43,7 @@ const awaitCard = (fits: (message: Message) => boolean, channel = 'ops', after =
     async () => {
       await installation.sim.cluster.clock.advance(2)
       const listed = await chat.messages(channel, after)
-      return listed.findLast(({ author, message }) => author === 'quorum' && !message.thread && fits(message))
+      return listed.findLast(({ author, message, threadId }) => author === 'quorum' && !threadId && fits(message))
     },
     `a card with ${fits}`,
     25_000,

@@ -106,7 +106,7 @@ export function openDrills(
       const { cluster, card, target, thread = card, language } = record
       const event = { kind, cluster, key: kind, severity: 'info' as const, at: new Date(at * 1000).toISOString(), node }
       const context = createRenderContext(strings, runtime.access, { language, tz })
-      const message = { ...eventCard(event, context), job: drill, thread }
+      const message = { ...eventCard(event, context), job: drill }
       const key = `${card}.${drill}.${kind}`
       await outbox.put({ key, target, thread, language, audience: { cluster }, message, order: CardStage.final })
 

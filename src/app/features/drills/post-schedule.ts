@@ -69,7 +69,7 @@ export function postSchedules(
       // Editing a card doesn't notify anyone, so also post the outcome as a new reply in its thread.
       for (const { target, renderContext } of listChannels(schedule)) {
         const thread = toCardKey(schedule, at, target)
-        const message = { ...buildCard(renderContext), thread }
+        const message = buildCard(renderContext)
         const { language } = renderContext
         const audience = { cluster: schedule.cluster }
         await outbox.put({

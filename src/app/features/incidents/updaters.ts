@@ -22,7 +22,7 @@ import { createRenderContext, expectedEventCard } from '../../../features/incide
 import type { ReadCluster } from '../../../features/incidents/cluster-observer.ts'
 import { diagnoseFaults } from '../../../features/incidents/faults/diagnose.ts'
 import { IncidentUpdater } from '../../../features/incidents/incident-updater.ts'
-import { endMutesOfReplacedGuests } from '../../../features/incidents/mutes.ts'
+import { endMaintenanceOfReplacedGuests } from '../../../features/incidents/mutes.ts'
 import { readCluster } from '../../../features/incidents/read-cluster.ts'
 import { addStorageDependents } from '../../../features/incidents/storage-dependents.ts'
 import { VerdictPoster } from '../../../features/incidents/verdicts/verdict-poster.ts'
@@ -91,7 +91,7 @@ export function createIncidentUpdater(
       const message = expectedEventCard(await omitDowntimeInDrill(event, () => runtime.runs.record(job)), context)
       const step = findStep(event)
       // The start and end of a step, such as fencing a node, share a topic, and users only see a topic's last reply.
-      const reply: Reply = { ...message, job, thread: place.thread }
+      const reply: Reply = { ...message, job }
       if (step) reply.topic = `${card}.${job}.${makeId(step.subject)}`
 
       // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
@@ -102,8 +102,8 @@ export function createIncidentUpdater(
       // On Slack and Discord, `routeReply` makes the replies of one topic share a message.
       await outbox.put(routeReply({ ...place, key, order, audience, message: reply }))
     },
-    windows: () => oncall.windows(),
-    endMutesOfReplacedGuests: (applied) => endMutesOfReplacedGuests(applied, { oncall, proxmox, cluster }),
+    maintenanceWindows: () => oncall.windows(),
+    endMaintenanceOfReplacedGuests: (applied) => endMaintenanceOfReplacedGuests(applied, { oncall, proxmox, cluster }),
     audit: runtime.audit.log.append,
     readCluster: async (options) => read({ ...options, signals: await signals.read(cluster) }),
     addStorageDependents: (applied) => addStorageDependents(proxmox, applied),

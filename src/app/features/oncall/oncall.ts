@@ -26,7 +26,7 @@ import { readOncallContext } from '../../../features/incidents/oncall/paging.ts'
 import { readEndSubject, readIncidentSubject } from '../../../features/incidents/oncall/push/incident-subject.ts'
 import { PushQueue } from '../../../features/incidents/oncall/push/push-queue.ts'
 import { Pushover } from '../../../features/incidents/oncall/push/pushover.ts'
-import { readLookedAt } from '../../../features/watch/event-log.ts'
+import { readIncidentsUpToDateAt } from '../../../features/watch/event-log.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import type { openIncidents } from '../incidents/incidents.ts'
 import { openEventLog } from '../watch/watch.ts'
@@ -68,7 +68,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   const clusterNames = runtime.config.clusters.map(({ name }) => name)
   const firstLook = new FirstLook({
     clusterNames,
-    lookedAt: (cluster) => readLookedAt({ ...runtime, redis: runtime.queueRedis, cluster }),
+    lookedAt: (cluster) => readIncidentsUpToDateAt({ ...runtime, redis: runtime.queueRedis, cluster }),
     now: Date.now,
     incidentNow: () => oncall.now(),
   })

@@ -8,7 +8,7 @@
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { RedisHealthStore } from '../../../features/health/health-store.ts'
 import { isUnfinished } from '../../../features/power/planned-outage.ts'
-import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
+import type { MonitoringGap } from '../../../features/watch/monitoring-gap.ts'
 import { unwatchedCard } from '../../../features/watch/unwatched-card.ts'
 import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
@@ -21,7 +21,7 @@ import { openPower } from '../power/power.ts'
 const offAfterShutdownMs = 3600_000
 
 /** Stores the period and posts one message per channel. Later calls edit it as more nodes become readable. */
-export async function reportUnwatched(runtime: Runtime, cluster: string, period: UnwatchedPeriod): Promise<void> {
+export async function reportUnwatched(runtime: Runtime, cluster: string, period: MonitoringGap): Promise<void> {
   const { queueRedis: redis, prefix, recordCrypto, outbox, now } = runtime
 
   await new RedisHealthStore({ redis, prefix, recordCrypto, now }).saveUnwatched(cluster, period)

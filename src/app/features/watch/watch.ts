@@ -14,9 +14,9 @@ import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
 import { EventLog, readLastPoll, readStoredState } from '../../../features/watch/event-log.ts'
 import { withKnownNames } from '../../../features/watch/known-names.ts'
+import type { MonitoringGap } from '../../../features/watch/monitoring-gap.ts'
 import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
-import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
 import { Watcher } from '../../../features/watch/watcher.ts'
 import { withLostStorages } from '../../../features/watch/with-lost-storages.ts'
 import { createClusters } from '../../../proxmox/clusters.ts'
@@ -61,7 +61,7 @@ export function createWatcher(parts: {
   clusterTime?: (() => number) | undefined
   warn: Log['warn']
   /** Called for a period in which no worker was watching the cluster. */
-  onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
+  onMonitoringGap?: ((period: MonitoringGap) => Promise<void>) | undefined
   /** The ID of the client's API token, which we mention in the advice if Proxmox rejects it. */
   token?: string | undefined
   /** Receives each snapshot, and returns what is known about whether the guests respond. */
@@ -123,7 +123,7 @@ export function startWatchers(
       signals: monitors?.get(name),
       work: runtime.work,
       // A simulated cluster is frozen while its lab is stopped, so there is nothing to miss.
-      onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
+      onMonitoringGap: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
     }).start(runtime.loops.supervise({ name: 'watcher', cluster: name })),
   )

@@ -27,9 +27,8 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const { identity, target, card, event } = clicked
     await requireClickRight(clicked, { cluster, command: 'cluster abort', language }, services)
 
-    const answer = await services.upsCountdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
+    const message = await services.upsCountdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
 
-    const message = { ...answer, thread: card }
     const key = replyCardKey(services.hash(event))
     await services.outbox.put({ key, target, thread: card, cluster, language, message, order: CardStage.final })
   }
