@@ -201,7 +201,7 @@ async function showLog(jobClick: JobClick): Promise<void> {
 
   const { logTitle, logEmpty } = services.strings[caller.language].common
   const title = interpolate(logTitle, { title: job.title })
-  const message: Message = { title, state: 'info', job: job.id, thread: click.card }
+  const message: Message = { title, state: 'info', job: job.id }
   if (log.length > 0) message.log = log
   else message.text = logEmpty
 

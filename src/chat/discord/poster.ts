@@ -25,7 +25,7 @@ export interface PosterOptions {
   /** A client with the bot token. It must not retry or wait out rate limits, because card delivery does both. */
   rest: Pick<REST, 'get' | 'post' | 'patch' | 'delete'>
   /** Returns a card's current content, whose title we use to name its thread. */
-  card(key: string): Promise<{ message: Message } | undefined>
+  card(key: string): Promise<{ message: Message; thread?: string } | undefined>
 }
 
 export interface Post {
@@ -49,12 +49,12 @@ export class DiscordPoster {
   }
 
   /** Posts in the thread where the command was typed, or else in the root card's thread, or else to the target. */
-  async postInPlace(post: Post, rootPosted?: string): Promise<string> {
+  async postInPlace(post: Post, threadRootId?: string): Promise<string> {
     const commandThreadId = threadIdOf(post.card.thread)
     if (commandThreadId !== undefined) return this.postOnce(post, commandThreadId)
 
     // An ephemeral message can't start a thread, so post to the target as if the card had no root.
-    const root = parsePlace(rootPosted ?? ephemeral)
+    const root = parsePlace(threadRootId ?? ephemeral)
     return root.channel === ephemeral ? this.postToTarget(post) : this.#postInThread(post, root)
   }
 
