@@ -104,7 +104,6 @@ async function runLines(
 ): Promise<string[]> {
   const { event, identity, locales, at = services.now() } = click
   const message: Omit<TypedLine, 'text'> = { event, identity, locales, target: card.target }
-  if (card.thread !== undefined) message.thread = card.thread
   const parsedLines = lineTexts.map((text) => parseLine(text, services.catalogue))
   const lines = toLinesOfBlock(message, parsedLines)
   for (const [i, { typed }] of lines.entries()) typed.at = at + i * timeStepMs
