@@ -154,7 +154,7 @@ export function startAuditUpkeep({ audit, config, outbox, loops, labTime }: Runt
         }
 
         for (const target of post) {
-          await outbox.put({ key: `audit-head-${day}-${target}`, target, message, order: CardStage.final })
+          await outbox.put({ key: `audit-head-${day}-${target}`, target, message, stage: CardStage.final })
         }
       }
     },

@@ -239,17 +239,17 @@ class AnswerFileService {
 
   /**
    * Posts to the channel in which the window was opened. A window has one message per `cardName`, which later calls
-   * edit unless their `order` is lower.
+   * edit unless their `stage` is lower.
    */
   async #post(
     { name }: InstallableHost,
     { window }: WindowState,
     cardName: string,
     message: Message,
-    order = 0,
+    stage = 0,
   ): Promise<void> {
     const { target, language, until } = window
-    await this.#runtime.outbox.put({ key: `install-${name}-${until}-${cardName}`, target, language, message, order })
+    await this.#runtime.outbox.put({ key: `install-${name}-${until}-${cardName}`, target, language, message, stage })
   }
 }
 

@@ -17,6 +17,6 @@ export async function postWarning(
   const channels = config.channels.length === 0 && labTime ? labChannels : config.channels
   for (const { post, language } of channels) {
     const message = { ...getText(language ?? 'en'), state: 'warning' as const }
-    for (const target of post) await outbox.put({ key: `${key}-${target}`, target, message, order: CardStage.final })
+    for (const target of post) await outbox.put({ key: `${key}-${target}`, target, message, stage: CardStage.final })
   }
 }

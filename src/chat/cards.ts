@@ -19,7 +19,7 @@ import { translate } from './texts.ts'
 const progressBarLength = 20
 
 /** A card as it is passed to a chat platform. */
-export interface ShownCard extends Omit<Card, 'order'> {
+export interface ShownCard extends Omit<Card, 'stage'> {
   /** The card's previous message, which could no longer be edited. */
   replaced?: { posted: string } | undefined
 }

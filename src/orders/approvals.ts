@@ -387,7 +387,7 @@ async function announce(
     const language = channels.languageOf(target) ?? order.language
     const message: Message = { title, state: 'warning', text: buildText(request.by, language), request }
     const key = `solo-${hash([order.card, version, target])}`
-    await outbox.put({ key, target, audience, message, language, order: CardStage.final })
+    await outbox.put({ key, target, audience, message, language, stage: CardStage.final })
   }
 }
 

@@ -53,7 +53,7 @@ export async function putReply(card: Card, asker: Identity, services: ReplyServi
   if (await bestEffort(hasRoleIn(card, asker, services), 'the reply is then private')) return outbox.put(card)
 
   // Skip a progress note, because Slack couldn't replace a private note with the answer.
-  if (card.order === CardStage.interim) return true
+  if (card.stage === CardStage.interim) return true
   return outbox.put({ ...card, onlyTo: asker, isConfidential: true })
 }
 

@@ -68,7 +68,7 @@ export async function showFormRefusal(
   // Leave the card alone if another click, or an earlier delivery of this click, has already moved past the form.
   const card = await services.outbox.find(pending.order.card)
   const stored = await services.pendingOrders.find(pending.order.card)
-  if (stored?.kind !== 'form' || (card && card.order >= CardStage.decided)) return
+  if (stored?.kind !== 'form' || (card && card.stage >= CardStage.decided)) return
 
   const filled = fillForm(pending.order, click.values, services)
   const faults = [refusal, ...refusal.others].map((fault) => linkErrorToField(fault, filled))

@@ -212,7 +212,7 @@ async function showLog(jobClick: JobClick): Promise<void> {
     audience: audienceOf({ ...job, requester: caller.identity }),
     message,
     language: caller.language,
-    order: CardStage.final,
+    stage: CardStage.final,
   }
   if (isPrivate) card.onlyTo = caller.identity
   await services.outbox.put(card)

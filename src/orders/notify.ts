@@ -66,7 +66,7 @@ async function notify(order: Order, { reason, people, message }: Notification, o
     mentions,
     audience,
     message,
-    order: CardStage.final,
+    stage: CardStage.final,
   })
 }
 
@@ -168,7 +168,7 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
     language,
     audience: audienceOf(job),
     message: note,
-    order: stage,
+    stage,
   }
   if (thread !== undefined) card.thread = thread
   await outbox.put(card)

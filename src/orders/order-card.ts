@@ -43,7 +43,7 @@ export async function showOnCard(
     cluster,
     seenAtSeconds,
     audience: order.audience ?? findAudience(order, services),
-    order: stageOf(order, stage),
+    stage: stageOf(order, stage),
   }
   if (order.onlyTo !== undefined) card.onlyTo = order.onlyTo
   if (order.isConfidential) card.isConfidential = true

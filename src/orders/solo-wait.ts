@@ -51,7 +51,7 @@ export async function notifyOfWaitEnd(card: string, soloFrom: number, services: 
     actions: question.actions,
   }
 
-  const note: Card = { key: getNoteKey(pending, services), target, thread, language, message, order: CardStage.waiting }
+  const note: Card = { key: getNoteKey(pending, services), target, thread, language, message, stage: CardStage.waiting }
   note.audience = findAudience(pending.order, services)
   if (canMention(requester, target)) note.mentions = [requester]
   await services.outbox.put(note)
@@ -63,5 +63,5 @@ export async function closeWaitNote(pending: PendingOrder, services: DispatchSer
   if (!note) return
 
   const { text: _text, actions: _actions, ...message } = note.message
-  await services.outbox.put({ ...note, message: { ...message, state: 'info' }, order: CardStage.decided })
+  await services.outbox.put({ ...note, message: { ...message, state: 'info' }, stage: CardStage.decided })
 }

@@ -64,8 +64,8 @@ async function showNote({ isQuestion, asker, thread, ...place }: NotePlace, serv
   if (!card) {
     const inThread = thread === undefined ? {} : { thread }
     const message: Message = { title: common.waitingForProxmox, state: 'running' }
-    await putReply({ ...place, ...inThread, audience: { asker }, message, order: CardStage.interim }, asker, services)
-  } else if (card.order === CardStage.interim) {
+    await putReply({ ...place, ...inThread, audience: { asker }, message, stage: CardStage.interim }, asker, services)
+  } else if (card.stage === CardStage.interim) {
     // Add the note to a progress card that has no text. Commands without a cluster, such as `doctor`, show such cards.
     await outbox.put({ ...card, message: { text: common.waitingForProxmox, ...card.message } })
   } else if (isQuestion) {

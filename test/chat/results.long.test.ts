@@ -44,8 +44,8 @@ async function startJob(sender: ChatSender, place: { target: string; thread?: st
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
 
-  const show = async (title: string, state: 'running' | 'ok', order: number): Promise<void> => {
-    await outbox.put({ key: 'c-1', ...place, order, message: { title, state, job: 'j-1' } })
+  const show = async (title: string, state: 'running' | 'ok', stage: number): Promise<void> => {
+    await outbox.put({ key: 'c-1', ...place, stage, message: { title, state, job: 'j-1' } })
     await until(
       async () => (await cards.listWaitingThreads(sender.platform)).length === 0,
       `the delivery of "${title}"`,

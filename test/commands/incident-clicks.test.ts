@@ -12,7 +12,7 @@ afterAll(() => harness.close())
 /** Presses a button on the card of an incident, and returns what the person is told. */
 async function press(id: string, action: Parameters<CommandHarness['click']>[1], who = 'operator') {
   const key = `${id}.web.general`
-  await harness.outbox.put({ key, target: 'web:general', message: { title: id, state: 'failed' }, order: 1 })
+  await harness.outbox.put({ key, target: 'web:general', message: { title: id, state: 'failed' }, stage: 1 })
   return (await harness.click(key, action, who)).reply
 }
 

@@ -111,7 +111,7 @@ describe.concurrent('an event delivered twice', () => {
     expect(await message(card)).toMatchObject({ actions: [{ id: 'confirm' }, { id: 'cancel' }] })
     expect(await click('web:ana', card, 'confirm', { event: 'c1' })).toBeUndefined()
     expect(await message(card)).toMatchObject({ actions: [{ id: 'approve' }, { id: 'reject' }, { id: 'cancel' }] })
-    expect((await cards.get(card))?.order).toBe(0)
+    expect((await cards.get(card))?.stage).toBe(0)
     expect(await jobOf(card)).toBeUndefined()
   })
 

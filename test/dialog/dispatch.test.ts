@@ -21,7 +21,7 @@ describe.concurrent('the refusal of a button', () => {
     const { click, services } = toyDispatch(testRedis)
     const button = commandButton('toy change 100 node:hidden-name', 'Change it')
     const message = { title: 'A card', state: 'info' as const, actions: [button] }
-    await services.outbox.put({ key: 'c-1', target: 'web:room', cluster: 'main', order: CardStage.final, message })
+    await services.outbox.put({ key: 'c-1', target: 'web:room', cluster: 'main', stage: CardStage.final, message })
     return click(identity, 'c-1', button.id)
   }
 

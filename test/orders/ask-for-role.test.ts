@@ -50,7 +50,7 @@ test.each(['node reboot pve3', '/node reboot pve3', 'please reboot pve3'])(
 test('a refused button can be asked for, but not a decision that already waits', async () => {
   const button = commandButton('vm start 100', 'Start')
   const message = { title: 'web1', state: 'info' as const, actions: [button] }
-  await harness.outbox.put({ key: 'shown', target: 'web:general', order: 0, message })
+  await harness.outbox.put({ key: 'shown', target: 'web:general', stage: 0, message })
   const { reply } = await harness.click('shown', button.id, 'viewer')
   expect(reply?.actions).toMatchObject([{ label: 'Ask an operator', line: 'vm start 100' }])
 

@@ -357,7 +357,7 @@ describe('a button with a command', () => {
   async function press(toy: ReturnType<typeof changedToy>, line: string) {
     const button = commandButton(line, 'Go')
     const message: Message = { title: 'Offers', state: 'info', actions: [button] }
-    await toy.outbox.put({ key: 'c-list', target: 'web:room', cluster: 'main', order: 0, message })
+    await toy.outbox.put({ key: 'c-list', target: 'web:room', cluster: 'main', stage: 0, message })
     await toy.click('web:ana', 'c-list', button.id, { event: 'e1' })
     return {
       isHidden: (await toy.cards.get('c-list'))?.hiddenActions !== undefined,

@@ -84,7 +84,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
       target,
       language,
       message,
-      order: CardStage.final,
+      stage: CardStage.final,
     })
   }
 

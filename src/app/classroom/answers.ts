@@ -25,7 +25,7 @@ export async function answerLine(
   const { typed } = line
   const { language } = await readLocaleForLine(line, services)
   const card = { key: answerCardKey(typed, services), target: typed.target, onlyTo: typed.identity, language }
-  await services.outbox.put({ ...card, message: buildMessage(language), order: CardStage.waiting })
+  await services.outbox.put({ ...card, message: buildMessage(language), stage: CardStage.waiting })
 }
 
 /** Replies privately to a typed message or a click with the refusal for `code`. */
@@ -38,5 +38,5 @@ export async function decline<Code extends NoticeCode>(
   if ('typed' in event) return answerLine(event, services, (language) => refusal(code, language, ...values))
   const { language } = await readLocale(event, services)
   const card = { key: replyCardKey(services.hash(event.event)), target: event.target, onlyTo: event.identity, language }
-  await services.outbox.put({ ...card, message: refusal(code, language, ...values), order: CardStage.waiting })
+  await services.outbox.put({ ...card, message: refusal(code, language, ...values), stage: CardStage.waiting })
 }

@@ -121,7 +121,7 @@ export class ClassDispatch {
     if (seat === 'class-full' || isCourseChannel(target)) return seat
 
     const card = { key: `welcome-${seat.record.clusterId}`, target, language, student: identity }
-    await outbox.put({ ...card, message: notice('direct-is-practice', language), order: CardStage.final })
+    await outbox.put({ ...card, message: notice('direct-is-practice', language), stage: CardStage.final })
     return seat
   }
 

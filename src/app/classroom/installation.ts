@@ -271,7 +271,7 @@ async function endCards(
       target,
       language,
       message: { title, state: 'warning', text },
-      order: stageOf(job, CardStage.final),
+      stage: stageOf(job, CardStage.final),
     })
   }
 }

@@ -179,7 +179,7 @@ export class Registry implements Teaching {
       language,
       student: identity,
     }
-    await outbox.put({ ...card, message: notice('removed', language), order: CardStage.final })
+    await outbox.put({ ...card, message: notice('removed', language), stage: CardStage.final })
 
     this.#seats.delete(identity)
     await queueRedis.srem(this.#enrolledKey, identity)
@@ -241,7 +241,7 @@ export class Registry implements Teaching {
       language,
       student: identity,
       message: write(language, teacherName),
-      order: CardStage.final,
+      stage: CardStage.final,
     })
   }
 

@@ -49,7 +49,7 @@ export class StudentChats {
     if (!(await this.#log.has(channel, key))) {
       const language = languageOf(student)
       const message = notice('teacher-reads', language)
-      await outbox.put({ key, target: identity, language, student: identity, message, order: CardStage.final })
+      await outbox.put({ key, target: identity, language, student: identity, message, stage: CardStage.final })
     }
 
     const message = { title: shortTitle(text), state: 'info' } as const

@@ -269,7 +269,7 @@ export class StudentLab {
   async #notify(code: 'cluster-lost' | 'lesson-unprepared', key: string): Promise<void> {
     const language = this.#language
     const message = notice(code, language)
-    await this.#outbox.put({ key, target: this.#record.identity, language, message, order: CardStage.final })
+    await this.#outbox.put({ key, target: this.#record.identity, language, message, stage: CardStage.final })
   }
 
   async #startInstallation(): Promise<void> {

@@ -208,7 +208,7 @@ export async function queueJob(
   await audit.log.append({ kind: 'ordered', who, target, cluster, card, path, line, plan, approvals, job: id })
 
   const message = describeQueuedJob(job, strings[language], nowMs)
-  await outbox.put({ key: card, target, language, audience: audienceOf(job), message, order: CardStage.queued })
+  await outbox.put({ key: card, target, language, audience: audienceOf(job), message, stage: CardStage.queued })
   await jobs.enqueue(job)
 }
 

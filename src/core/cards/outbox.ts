@@ -26,7 +26,7 @@ export interface Card {
    * The card's stage, based on `CardStage`. An update with a lower number than the stored one is dropped, so that a
    * late or repeated write never brings back an older state.
    */
-  order: number
+  stage: number
 
   /** The cluster in which the card's buttons run their commands. */
   cluster?: string | undefined
@@ -102,7 +102,7 @@ export const CardStage = {
 const stagesPerJob = 100
 
 /**
- * Returns the `Card.order` value for a stage of an order's card. Each later job of the order, such as a retry, gets a
+ * Returns the `Card.stage` value for a stage of an order's card. Each later job of the order, such as a retry, gets a
  * higher range, so that its updates replace those of earlier jobs.
  */
 export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number => run * stagesPerJob + stage

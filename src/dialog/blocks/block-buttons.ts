@@ -90,8 +90,8 @@ async function claimCard({ key }: Card, { event }: Click, { conversations }: Dis
  * finds its button.
  */
 async function closeCard(card: Card, message: Message, { outbox }: DispatchServices): Promise<void> {
-  // `order` is the card's stage. It must not go backwards, or the update would be dropped.
-  await outbox.put({ ...card, message, order: Math.max(card.order, CardStage.decided) })
+  // The stage must not go backwards, or the update would be dropped.
+  await outbox.put({ ...card, message, stage: Math.max(card.stage, CardStage.decided) })
 }
 
 /** Runs the offered commands in order and returns the keys of their cards, which appear where the block was pasted. */

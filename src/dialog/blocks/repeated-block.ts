@@ -74,7 +74,7 @@ export async function askIfStillRunning(
       lines: lines.map(({ typed }) => typed.text),
       expiresAtMs: services.now() + services.decisionTimeoutMs,
     }
-    const card = { key, target, language, onlyTo, block, message, order: CardStage.waiting }
+    const card = { key, target, language, onlyTo, block, message, stage: CardStage.waiting }
     await services.outbox.put(thread === undefined ? card : { ...card, thread })
   }
 

@@ -56,7 +56,7 @@ export function toRequest({ typed, parsed }: Line, locale: Locale, services: Dis
 /** Posts a reply on the request's card, in the request's thread if it has one. */
 export async function postReply(reply: Reply, request: UserRequest, services: DispatchServices): Promise<void> {
   const { card: key, identity, target, thread, locale } = request
-  const card: Card = { ...reply, key, target, language: locale.language, order: stageOf(request, CardStage.waiting) }
+  const card: Card = { ...reply, key, target, language: locale.language, stage: stageOf(request, CardStage.waiting) }
   if (thread !== undefined) card.thread = thread
 
   // An error on a card that the channel has seen keeps that card's readers.

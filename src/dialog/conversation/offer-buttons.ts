@@ -128,7 +128,7 @@ async function closeOffer(
   }
   const form = await pendingOrders.find(card.key)
   if (form) await pendingOrders.remove(form)
-  await outbox.put({ ...card, message: { ...ending, state: 'info' }, order: CardStage.decided })
+  await outbox.put({ ...card, message: { ...ending, state: 'info' }, stage: CardStage.decided })
 }
 
 /** Runs the offered command or opens its form. Passing the `plan` hash to `executeOrder` confirms that plan. */

@@ -25,7 +25,7 @@ import { type JobRecord, jobCard, type View } from './runs.ts'
 const updateIntervalMs = 400
 const shownLogLines = 5
 /**
- * An `order` value with which the latest write always wins, because the outbox only ignores an edit whose `order` is
+ * A `stage` value with which the latest write always wins, because the outbox only ignores an edit whose `stage` is
  * lower than the stored one.
  */
 const lastCallWins = Number.MAX_SAFE_INTEGER
@@ -158,7 +158,7 @@ export class RunCard {
       target,
       thread,
       language,
-      order: lastCallWins,
+      stage: lastCallWins,
       message: { ...message, job: id },
     }
     // Mention the requester when the job is waiting for them to act, but not again in reminders.

@@ -64,7 +64,7 @@ export function jobCard(record: JobRecord, order: number, message: Message): Car
   const { card: key, target, thread, language, cluster } = record
   const jobMessage = { ...message, job: record.id, command: record.path, request: describeRequest(record) }
   const audience = audienceOf(record)
-  const card: Card = { key, target, language, cluster, audience, order: stageOf(record, order), message: jobMessage }
+  const card: Card = { key, target, language, cluster, audience, stage: stageOf(record, order), message: jobMessage }
 
   // Only the result is private, because Slack couldn't edit a private card as the job progresses.
   if (record.isPrivate && order >= CardStage.final) {

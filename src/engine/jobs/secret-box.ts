@@ -201,8 +201,8 @@ export class SecretBox implements Secrets {
     return until > this.#options.now() ? new Secret(text) : undefined
   }
 
-  /** Posts or updates the request's private card. `order` is a `CardStage`. */
-  async #show(handle: string, request: StoredRequest, order: number, state: Message['state'], text: string) {
+  /** Posts or updates the request's private card. `stage` is a `CardStage`. */
+  async #show(handle: string, request: StoredRequest, stage: number, state: Message['state'], text: string) {
     const strings = this.#options.strings[request.language]
     const fields: Field[] = request.job === undefined ? [] : [{ name: strings.common.job, value: request.job }]
     const title = interpolate(strings.pages.cardTitle, { label: request.label })
@@ -210,7 +210,7 @@ export class SecretBox implements Secrets {
     await this.#options.outbox.put({
       key: `secret-${handle}`,
       language: request.language,
-      order,
+      stage,
       ...addressPrivately(request, { title, state, text, fields }),
     })
   }

@@ -275,7 +275,7 @@ export class CardStore {
   async put(card: Card & Pick<StoredCard, 'hiddenActions'>, { ifVersion }: PutCondition = {}): Promise<PutResult> {
     // Leave out `hiddenActions`, which is stored in separate fields. Callers often pass a modified copy of a stored
     // card.
-    const { key, order, neededAtMs = 0, hiddenActions: _hiddenActions, ...content } = card
+    const { key, stage, neededAtMs = 0, hiddenActions: _hiddenActions, ...content } = card
 
     // Keep the card until it is needed, such as for a change scheduled for next month. Do the same for its thread's
     // root.
@@ -288,7 +288,7 @@ export class CardStore {
     const keys = this.#listScriptKeys(card)
     const signed = this.#recordCrypto.wrap('card', key, content)
     const buttonIds = ` ${listButtonIds(card).join(' ')} `
-    const args = [key, signed, order, deliveryThreadOf(card), keepSeconds, ifVersion ?? '', buttonIds]
+    const args = [key, signed, stage, deliveryThreadOf(card), keepSeconds, ifVersion ?? '', buttonIds]
     const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
     if (result === 'stored') this.#track(key, { revision: version })
     return result
@@ -321,14 +321,14 @@ export class CardStore {
   /** Returns the stored card, or `undefined` if it doesn't exist or wasn't signed by this installation. */
   async get(key: string): Promise<StoredCard | undefined> {
     const hash = await this.#redis.hgetall(this.#cardKey(key))
-    const content = this.#recordCrypto.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
+    const content = this.#recordCrypto.unwrap<Omit<Card, 'key' | 'stage'>>('card', key, hash.sealed)
     if (!content) return undefined
 
     const posted = this.#recordCrypto.unwrap<string>('posted', key, hash.posted)
     const card: StoredCard = {
       ...content,
       key,
-      order: Number(hash.order),
+      stage: Number(hash.order),
       version: Number(hash.version),
       sent: Number(hash.sent ?? 0),
       posting: hash.posting !== undefined,

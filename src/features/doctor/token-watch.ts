@@ -153,7 +153,7 @@ async function recordChange(kind: WatchedToken, verdict: TokenFault | 'works', w
   for (const { target, language } of isPosted === wasPosted ? [] : channels) {
     const key = `token-${services.hash([cluster, target, kind, previousState.changeCount])}`
     const message = buildTokenCard(verdict, { kind, cluster }, language)
-    await services.outbox.put({ key, target, language, cluster, message, order: CardStage.final })
+    await services.outbox.put({ key, target, language, cluster, message, stage: CardStage.final })
   }
 
   const faults = previousState.faults.filter((fault) => fault.kind !== kind)

@@ -78,7 +78,7 @@ export async function announceFindings(
         cluster,
         message,
         seenAtSeconds: report.seenAtSeconds,
-        order: CardStage.final,
+        stage: CardStage.final,
       })
     }
   }

@@ -42,7 +42,7 @@ export async function postBrief(
   // Put a notice at the top if there is a power cut or a UPS warning.
   const message = await leadWithUps(content.message, { cluster, locale: brief, services })
   const key = `h-${services.hash(runId)}`
-  await services.outbox.put({ ...content, message, key, target, language, cluster, order: CardStage.final })
+  await services.outbox.put({ ...content, message, key, target, language, cluster, stage: CardStage.final })
 }
 
 /**

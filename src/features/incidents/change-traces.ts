@@ -80,7 +80,7 @@ export class ChangeTraces {
       const title = interpolate(strings[language].title, { by, line: shortTitle(line) })
       const message: Message = { title, state: 'queued', incident: incident.id }
       const audience = { cluster: order.cluster }
-      await outbox.put({ key: traceKey(order.card, target), target, thread, audience, message, language, order: 0 })
+      await outbox.put({ key: traceKey(order.card, target), target, thread, audience, message, language, stage: 0 })
     }
   }
 
@@ -106,8 +106,8 @@ export class ChangeTraces {
       const text = [outcome, message.error?.says].filter(Boolean).join('\n')
       const updatedMessage: Message = { ...trace.message, state: message.state, text }
       const place = { key: trace.key, target: channel, thread: trace.thread!, audience: trace.audience }
-      // The outbox drops an update with a lower `order`, so an older version of the card can't overwrite a newer one.
-      await outbox.put({ ...place, message: updatedMessage, language, order: version })
+      // The outbox drops an update with a lower `stage`, so an older version of the card can't overwrite a newer one.
+      await outbox.put({ ...place, message: updatedMessage, language, stage: version })
     }
   }
 

@@ -141,7 +141,7 @@ export class Handovers {
         language: renderContext.language,
         message: buildHandoverCard(handover, recap, renderContext),
         mentions: mentioned.filter((account) => canMention(account, target)),
-        order: CardStage.final,
+        stage: CardStage.final,
       })
     }
   }
@@ -182,7 +182,7 @@ export class Handovers {
     }
 
     const key = `o-${hash([predecessor.person, predecessor.sinceMs, account])}`
-    await outbox.put({ key, target: directTargetOf(account), language, message, order: CardStage.final })
+    await outbox.put({ key, target: directTargetOf(account), language, message, stage: CardStage.final })
   }
 }
 

@@ -284,7 +284,7 @@ async function postRequest(
   const seenAtSeconds =
     refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.withoutNames(cluster ?? '')))
   const mentions = accounts.filter((account) => canMention(account, target))
-  const card = { key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting }
+  const card = { key, target, message, language, mentions, cluster, seenAtSeconds, stage: CardStage.waiting }
   if (isNew) await outbox.put({ ...card, audience: { cluster, asker: identity } })
 
   // Reply to the asker, or send the page, whose card is then the reply.
@@ -367,5 +367,5 @@ async function runRequestedCommand(
     who: access.nameOf(clicked.identity),
     asker: request.by,
   })
-  await outbox.put({ ...card, message: { title, state: 'info', request }, order: CardStage.decided })
+  await outbox.put({ ...card, message: { title, state: 'info', request }, stage: CardStage.decided })
 }

@@ -46,12 +46,12 @@ export async function endRoleRequests({ name, ids }: Person, services: DispatchS
   const { conversations, outbox } = services
   // The person may have asked before their accounts had a name.
   const cards = await Promise.all([...new Set([name, ...ids])].map((asker) => listRequestCards(asker, services)))
-  const openCards = cards.flat().filter(({ order }) => order === CardStage.waiting)
+  const openCards = cards.flat().filter(({ stage }) => stage === CardStage.waiting)
 
   for (const card of openCards) {
     const request = card.message.request!
     const title = interpolate(texts[card.language ?? 'en'].ended, { asker: request.by })
-    await outbox.put({ ...card, message: { title, state: 'warning', request }, order: CardStage.decided })
+    await outbox.put({ ...card, message: { title, state: 'warning', request }, stage: CardStage.decided })
     // Block the slot. Otherwise the same line would count as a repetition of this request if it is asked for again.
     await conversations.release(`${card.key}.line`)
     await conversations.claim(`${card.key}.line`, '')

@@ -14,7 +14,7 @@ let running: { close(): unknown }[]
 
 const target = (name: string) => `discord:${discord.channels[name] ?? discord.users[name]}`
 const alert = (to: string, title: string) =>
-  outbox.put({ key: `alert-${to}`, target: target(to), message: { title, state: 'failed' }, order: 1 })
+  outbox.put({ key: `alert-${to}`, target: target(to), message: { title, state: 'failed' }, stage: 1 })
 const shown = (channel: string, part: string) =>
   discord.until(() => discord.messages(channel).find((one) => one.content === '' && textOf(one).includes(part)))
 const shownTo = (user: string, part: string) =>

@@ -53,11 +53,11 @@ async function event(incident: number, step: number): Promise<void> {
   await outbox.put({
     key,
     target,
-    order: CardStage.waiting + step,
+    stage: CardStage.waiting + step,
     message: { title: `Incident ${incident}`, state: isOver ? 'ok' : 'failed', text: `step ${step} of 5` },
   })
   const line = { title: `Incident ${incident} line ${step}`, state: 'info' as const, thread: key }
-  await outbox.put({ key: `${key}-line-${step}`, target, thread: key, order: CardStage.final, message: line })
+  await outbox.put({ key: `${key}-line-${step}`, target, thread: key, stage: CardStage.final, message: line })
 }
 
 test('ten minutes without Slack: afterwards every card is in its final state, once, each thread in its order', async () => {

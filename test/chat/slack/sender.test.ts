@@ -36,8 +36,8 @@ function office(sender: ChatSender, tempo = 20) {
   const worker = startDelivery({ redis: own, prefix, cards, outbox, loops: createLoops(), sender, log, tempo })
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
-  const put = (key: string, message: Message, order: number, more: { thread?: string; onlyTo?: string } = {}) =>
-    outbox.put({ key, target: `slack:${slack.channels.ops}`, message, order, ...more })
+  const put = (key: string, message: Message, stage: number, more: { thread?: string; onlyTo?: string } = {}) =>
+    outbox.put({ key, target: `slack:${slack.channels.ops}`, message, stage, ...more })
   return { put, cards }
 }
 

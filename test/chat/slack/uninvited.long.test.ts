@@ -126,7 +126,7 @@ test('an alert for a channel without the bot reaches the admins', async () => {
   const outbox = new BullOutbox(redis, 'uninvited', installation.recordCrypto)
   running.unshift(outbox, { close: () => redis.disconnect() })
   const message = { title: 'Node pve1 offline', state: 'failed' } as const
-  await outbox.put({ key: 'alert', target: `slack:${slack.channels.private}`, message, order: 1 })
+  await outbox.put({ key: 'alert', target: `slack:${slack.channels.private}`, message, stage: 1 })
   expect(read(await cardWith(slack, directMessages, 'Node pve1 offline'))).toContain('/invite @Quorum')
 })
 

@@ -106,7 +106,7 @@ describe('a message in a channel', () => {
   })
 
   test('without an audience is only for unlimited roles, until an edit gives it one', async () => {
-    const card = { key: 'plain', target: 'web:all', order: 0, message: { title: 'Plain', state: 'info' } } as const
+    const card = { key: 'plain', target: 'web:all', stage: 0, message: { title: 'Plain', state: 'info' } } as const
     await outbox.put(card)
     await team.admin.card('all', ({ id }) => id === 'plain')
     expect(await readersOf('all', 'plain')).toEqual(['admin', 'vera'])

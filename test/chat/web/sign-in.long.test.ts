@@ -284,7 +284,7 @@ describe('a session', () => {
   test('hears what is for everybody, and of what is for one person only its own', async () => {
     const { url, prefix, recordCrypto, enter } = await bot()
     const outbox = new BullOutbox(redis, prefix, recordCrypto)
-    const at = { target: 'web:general', order: 0 }
+    const at = { target: 'web:general', stage: 0 }
     await outbox.put({ ...at, key: 'k1', onlyTo: 'web:ana', message: { title: 'for ana', state: 'info' } })
     await outbox.put({ ...at, key: 'k2', message: { title: 'for all', state: 'info' } })
     const read = async (headers: object) => {

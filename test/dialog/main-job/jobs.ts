@@ -43,7 +43,7 @@ export async function finishJob(harness: CommandHarness, job: Enqueued): Promise
 
   const card = harness.outbox.cards.get(job.card)!
   const message: Message = { ...card.message, state: 'ok', actions }
-  await harness.outbox.put({ ...card, message, order: CardStage.final })
+  await harness.outbox.put({ ...card, message, stage: CardStage.final })
   return [...downNodes]
 }
 

@@ -30,7 +30,7 @@ test('the button returns after a cancel and a failure, and stays away after a jo
   const button = commandButton('vm start 100', 'Start')
   const pressed = { card: 'c-offer', action: button.id }
   const message = { title: 'VM 100', state: 'info' as const, actions: [button] }
-  await jobs.outbox.put({ key: pressed.card, target: 'web:general', order: 0, message })
+  await jobs.outbox.put({ key: pressed.card, target: 'web:general', stage: 0, message })
   const listHidden = async () => (await jobs.outbox.find(pressed.card))!.hiddenActions ?? []
   const waitForEnd = (id: string) => until(async () => (await jobs.runs.view(id)).endedAt, `the end of ${id}`)
 

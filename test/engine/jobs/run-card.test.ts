@@ -47,7 +47,7 @@ test('the card shows the step, the percentage and the last five lines of its tas
     log: ['2', '3', '4', '5', '6'],
     actions: [{ id: 'cancel', label: 'Cancelar' }],
   })
-  expect(cards).toMatchObject([{ key: 'c-1', target: 'slack:C1', order: 30 }])
+  expect(cards).toMatchObject([{ key: 'c-1', target: 'slack:C1', stage: 30 }])
   expect(runs.setView.mock.calls).toEqual([['j-1', { state: 'running', progress }]])
 })
 

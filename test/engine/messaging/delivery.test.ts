@@ -49,7 +49,7 @@ function openOutbox() {
   const toCard = (title: string, message: Partial<Message> = {}, rest: Partial<Card> = {}): Card => ({
     key: 'a',
     target: 'toy:room',
-    order: 0,
+    stage: 0,
     message: { title, state: 'ok', ...message },
     ...rest,
   })
@@ -100,10 +100,10 @@ describe('a stored card', () => {
 
   test('remembers a later stage with the same content, and then drops earlier stages', async () => {
     const { put } = openOutbox()
-    await put('same', {}, { order: 1 })
-    await put('same', {}, { order: 3 })
+    await put('same', {}, { stage: 1 })
+    await put('same', {}, { stage: 3 })
 
-    expect(await put('late', {}, { order: 2 })).toBe(false)
+    expect(await put('late', {}, { stage: 2 })).toBe(false)
   })
 
   test('keeps its place in its thread when it changes, and the lines of a pasted block share one order', async () => {

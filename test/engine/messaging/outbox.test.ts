@@ -43,11 +43,11 @@ function office(on = testRedis) {
     on.onClose(() => worker.close(true))
     return { die: () => worker.close(true) }
   }
-  const put = (key: string, title: string, more: { order?: number; thread?: string } = {}) =>
+  const put = (key: string, title: string, more: { stage?: number; thread?: string } = {}) =>
     outbox.put({
       key,
       target: 'toy:room',
-      order: more.order ?? CardStage.waiting,
+      stage: more.stage ?? CardStage.waiting,
       message: { title, state: 'info' },
       ...(more.thread === undefined ? {} : { thread: more.thread }),
     })
@@ -111,7 +111,7 @@ describe.concurrent('the outbox', () => {
     const pressed = { card: 'a', action: start.id }
     const put = (title: string, actions: Action[]) => {
       const message: Message = { title, state: 'failed', actions }
-      return outbox.put({ key: 'a', target: 'toy:room', order: CardStage.waiting, message })
+      return outbox.put({ key: 'a', target: 'toy:room', stage: CardStage.waiting, message })
     }
     const waitForButtons = (title: string, actions: Action[]) => {
       const expected = { title, state: 'failed', actions }
@@ -156,10 +156,10 @@ describe.concurrent('the outbox', () => {
     const slow = gate()
     chat.before = () => slow.pass()
     deliver()
-    await put('a', 'state 0', { order: CardStage.running })
+    await put('a', 'state 0', { stage: CardStage.running })
     await slow.arrived
-    for (let i = 1; i < 100; i++) await put('a', `state ${i}`, { order: CardStage.running })
-    await put('a', 'the end', { order: CardStage.final })
+    for (let i = 1; i < 100; i++) await put('a', `state ${i}`, { stage: CardStage.running })
+    await put('a', 'the end', { stage: CardStage.final })
     slow.open()
     await until(() => chat.titles()[0] === 'the end', 'the end')
     expect(chat.sends.length).toBeLessThanOrEqual(3)
@@ -168,11 +168,11 @@ describe.concurrent('the outbox', () => {
 
   test('a late state never takes a card back, before and after the final one was sent', async () => {
     const { put, deliver, chat, cards } = office()
-    expect(await put('a', 'the end', { order: CardStage.final })).toBe(true)
-    expect(await put('a', 'half', { order: CardStage.running })).toBe(false)
+    expect(await put('a', 'the end', { stage: CardStage.final })).toBe(true)
+    expect(await put('a', 'half', { stage: CardStage.running })).toBe(false)
     deliver()
     await until(async () => (await cards.get('a'))?.sent === 1, 'the end to be sent')
-    expect(await put('a', 'half', { order: CardStage.running })).toBe(false)
+    expect(await put('a', 'half', { stage: CardStage.running })).toBe(false)
     await put('b', 'after it', { thread: 'a' })
     await until(() => chat.titles().includes('after it'), 'the line after it')
     expect(chat.sends.map(({ title }) => title)).toEqual(['the end', 'after it'])
@@ -184,7 +184,7 @@ describe.concurrent('the outbox', () => {
     await put('a', 'same')
     await until(() => chat.shown.size === 1, 'the card')
     expect(await put('a', 'same')).toBe(true)
-    expect(await put('a', 'same', { order: CardStage.final })).toBe(true)
+    expect(await put('a', 'same', { stage: CardStage.final })).toBe(true)
     await outbox.queueDelivery('toy:room|a')
     await put('b', 'after it', { thread: 'a' })
     await until(() => chat.shown.size === 2, 'the line after it')
@@ -233,7 +233,7 @@ describe.concurrent('the outbox', () => {
     deliver()
     await put('a', 'first')
     await until(() => throttled > 0, 'the platform to refuse')
-    await put('a', 'second', { order: CardStage.running })
+    await put('a', 'second', { stage: CardStage.running })
     await put('b', 'elsewhere')
     await until(() => chat.titles().includes('elsewhere'), 'the other thread')
     expect(chat.titles()).toEqual(['elsewhere'])
@@ -251,7 +251,7 @@ describe.concurrent('the outbox', () => {
     chat.before = ({ key }) => {
       if (key === 'root') throw new Gone('message_not_found')
     }
-    await put('root', 'root, edited', { order: CardStage.running })
+    await put('root', 'root, edited', { stage: CardStage.running })
     await put('line', 'line', { thread: 'root' })
     await until(() => chat.titles().includes('line'), 'the line')
     expect(chat.sends.filter(({ key }) => key === 'root')).toHaveLength(3)
@@ -273,9 +273,9 @@ describe.concurrent('the outbox', () => {
       if (failures-- > 0) throw new Error('503')
     }
     deliver()
-    await put('a', 'old', { order: CardStage.running })
+    await put('a', 'old', { stage: CardStage.running })
     await until(() => chat.sends.length > 0, 'a first try')
-    await put('a', 'new', { order: CardStage.final })
+    await put('a', 'new', { stage: CardStage.final })
     await until(() => chat.shown.size === 1, 'the card')
     await put('b', 'after it', { thread: 'a' })
     await until(() => chat.shown.size === 2, 'the line after it')
@@ -319,7 +319,7 @@ describe.concurrent('the outbox', () => {
     deliver()
     await put('a', 'delivery runs')
     await until(() => chat.shown.size === 1, 'the first card')
-    const card = { key: 'b', target: 'toy:room', order: 0, message: { title: 'left', state: 'info' as const } }
+    const card = { key: 'b', target: 'toy:room', stage: 0, message: { title: 'left', state: 'info' as const } }
     expect(await cards.put(card)).toBe('stored')
     expect(await cards.listWaiting('toy:room|b')).toEqual(['b'])
     await until(() => chat.titles().includes('left'), 'the sweep')
@@ -335,7 +335,7 @@ describe.concurrent('the outbox', () => {
     const threads = Array.from({ length: 8 }, (_, i) => `thread ${i}`)
     await Promise.all(
       threads.map(async (thread) => {
-        for (let i = 0; i < 25; i++) await put(thread, `${i}`, { order: i })
+        for (let i = 0; i < 25; i++) await put(thread, `${i}`, { stage: i })
       }),
     )
     await until(() => chat.titles().filter((title) => title === '24').length === threads.length, 'all threads')
@@ -360,7 +360,7 @@ test('Redis is killed and started again in the middle: nothing is lost, nothing 
     await shaky.redis.kill9()
     slow.open()
     await shaky.redis.restart()
-    await put('a', 'after', { order: CardStage.final })
+    await put('a', 'after', { stage: CardStage.final })
     await put('b', 'line', { thread: 'a' })
     await until(() => chat.titles().includes('line'), 'the line')
     expect(chat.titles()).toEqual(['after', 'line'])

@@ -40,7 +40,7 @@ test('a message of the web chat that Redis loses before it counts as sent is wri
   const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
   const channels = new ChannelLog(redis, testRedis.connection(), prefix, recordCrypto, Date.now)
   const [cards, outbox] = [new CardStore(redis, prefix, recordCrypto), new BullOutbox(redis, prefix, recordCrypto)]
-  await outbox.put({ key: 'a', target: 'web:general', order: 0, message })
+  await outbox.put({ key: 'a', target: 'web:general', stage: 0, message })
   const sender = webSender(loseFirst(channels.write.bind(channels)), openWebChat)
   const worker = startDelivery({ redis, prefix, cards, outbox, loops: createLoops(), sender, log })
   testRedis.onClose(() => Promise.all([worker.close(true), outbox.close()]))

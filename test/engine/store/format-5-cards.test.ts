@@ -47,7 +47,7 @@ async function findAnswer(channel: string, titleStart = '') {
 
 /** Stores a card and its copy in the web chat. The message may have keys that only format 4 knows. */
 async function plant(key: string, message: object, more: object = {}): Promise<void> {
-  const card = { key, target: 'web:general', order: 0, message: message as Message }
+  const card = { key, target: 'web:general', stage: 0, message: message as Message }
   await cards.put({ ...card, ...more })
   await channels.write('general', { id: key, author: 'quorum', message: card.message })
 }

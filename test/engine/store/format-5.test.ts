@@ -132,7 +132,7 @@ test('a password that was typed by mistake is removed', async () => {
 test('a direct message that was still waiting for delivery goes to its recipient', async () => {
   await load()
   const outbox = new BullOutbox(redis, prefix, store.recordCrypto)
-  await outbox.put({ key: 'page.late.web.ana', target: 'web:ana', order: 0, message: { title: 'Late', state: 'info' } })
+  await outbox.put({ key: 'page.late.web.ana', target: 'web:ana', stage: 0, message: { title: 'Late', state: 'info' } })
   await outbox.close()
   await openStore(store)
 

@@ -82,12 +82,12 @@ const report: DrillReport = {
 async function postIn(target: string, card: string, language: Language): Promise<void> {
   const own = { ...report, id: `j-${card}` }
   const message = { title: strings[language].ha.drill.labels.drill, state: 'ok', job: own.id } as const
-  await runtime.outbox.put({ key: card, target, message, language, order: CardStage.final })
+  await runtime.outbox.put({ key: card, target, message, language, stage: CardStage.final })
   let count = 0
   const postInThread = (name: string, line: object) => {
     const threaded = { ...line, title: (line as { title: string }).title, state: 'info' } as const
     const key = `${card}.${own.id}.${name}`
-    return runtime.outbox.put({ key, target, thread: card, language, order: ++count, message: threaded })
+    return runtime.outbox.put({ key, target, thread: card, language, stage: ++count, message: threaded })
   }
   const context = { postInThread, strings: strings[language], job: { language, cluster: 'main' }, drills }
   await postReport(context as unknown as Parameters<typeof postReport>[0], own)
@@ -128,9 +128,9 @@ test('the picture of a drill is in its thread: Discord', async () => {
 
 test('a card that is edited to show the result gets the picture: Slack and Discord', async () => {
   const image = { alt: 'the timeline', url: (await drills.draw(drillPicture(report, strings.en)))! }
-  const show = async (message: Message, order: number): Promise<void> => {
-    await runtime.outbox.put({ key: 'c-edit-slack', target: `slack:${slack.channels.ops}`, message, order })
-    await runtime.outbox.put({ key: 'c-edit-discord', target: `discord:${discord.channels.ops}`, message, order })
+  const show = async (message: Message, stage: number): Promise<void> => {
+    await runtime.outbox.put({ key: 'c-edit-slack', target: `slack:${slack.channels.ops}`, message, stage })
+    await runtime.outbox.put({ key: 'c-edit-discord', target: `discord:${discord.channels.ops}`, message, stage })
   }
   await show({ title: 'Measuring', state: 'running' }, CardStage.running)
   const card = await slack.until(() => slack.messages('ops').find((one) => read(one).includes('Measuring')), 20_000)

@@ -82,7 +82,7 @@ describe('guests that die or freeze on a watched cluster', () => {
   /** Presses a button of the incident in a channel or a direct message, and returns what was ordered. */
   async function press({ id }: Incident, line: string, target: 'web:general' | 'web:operator') {
     const key = `${id}.${target.replace(':', '.')}`
-    await harness.outbox.put({ key, target, message: { title: id, state: 'failed' }, order: 1 })
+    await harness.outbox.put({ key, target, message: { title: id, state: 'failed' }, stage: 1 })
 
     const jobCount = harness.enqueued.length
     await harness.click(key, runAction(line), 'operator', undefined, target)

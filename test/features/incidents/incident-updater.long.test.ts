@@ -648,16 +648,16 @@ describe('posting', () => {
     return { installation, updater, put, log, post }
   }
 
-  test('puts the card before its replies, each change with a higher order, and no reply twice', async () => {
+  test('puts the card before its replies, each change with a later stage, and no reply twice', async () => {
     const { post } = startRecording()
     const reply = { thread: 'ID.web.general' }
     const first = await post('web:general', failover[0]!)
     expect(first).toMatchObject([
-      { key: 'ID.web.general', order: 1 },
+      { key: 'ID.web.general', stage: 1 },
       { key: 'ID.web.general.1', ...reply },
     ])
     expect(first[0]).not.toHaveProperty('cluster')
-    expect(await post('web:general', failover[1]!)).toMatchObject([{ order: 2 }, { key: 'ID.web.general.2', ...reply }])
+    expect(await post('web:general', failover[1]!)).toMatchObject([{ stage: 2 }, { key: 'ID.web.general.2', ...reply }])
   })
 
   test('in Slack, the end of a step edits the reply about its beginning, and an implied event is left out', async () => {
@@ -676,7 +676,7 @@ describe('posting', () => {
     expect([fencing!, ...replies].map(({ key }) => key)).toEqual(
       [2, 3, 2, 5, 5, 7].map((line) => `ID.slack.C1.${line}`),
     )
-    expect(replies[1]!.order).toBeGreaterThan(fencing!.order)
+    expect(replies[1]!.stage).toBeGreaterThan(fencing!.stage)
   })
 
   test.each([

@@ -82,8 +82,8 @@ export class LoopCards {
     await this.#runtime.queueRedis.del(this.#cardIdKey(loop))
   }
 
-  /** Posts or edits the card in each relevant channel. `order` keeps an older version from replacing a newer one. */
-  async #post(loop: LoopId, cardId: string, order: number, messageIn: (language: Language) => Message): Promise<void> {
+  /** Posts or edits the card in each relevant channel. `stage` keeps an older version from replacing a newer one. */
+  async #post(loop: LoopId, cardId: string, stage: number, messageIn: (language: Language) => Message): Promise<void> {
     // A loop that doesn't belong to a cluster is announced in the channels of all clusters.
     const clusters = this.#clusters.filter((name) => name === (loop.cluster ?? name))
     for (const { target, renderContext } of clusters.flatMap(this.#channelsOf)) {
@@ -92,7 +92,7 @@ export class LoopCards {
       await this.#runtime.outbox.put({
         key,
         target,
-        order,
+        stage,
         audience: { cluster: loop.cluster },
         message: messageIn(language),
       })

@@ -108,15 +108,15 @@ export function openDrills(
       const context = createRenderContext(strings, runtime.access, { language, tz })
       const message = { ...eventCard(event, context), job: drill }
       const key = `${card}.${drill}.${kind}`
-      await outbox.put({ key, target, thread, language, audience: { cluster }, message, order: CardStage.final })
+      await outbox.put({ key, target, thread, language, audience: { cluster }, message, stage: CardStage.final })
 
       // The other channels get a single card, which shows the start and is later edited to show the end.
-      const order = kind === 'drill.started' ? CardStage.running : CardStage.final
+      const stage = kind === 'drill.started' ? CardStage.running : CardStage.final
       for (const other of posts(cluster).filter((post) => post.target !== target)) {
         const { language } = other.renderContext
         const card = eventCard(event, other.renderContext)
         const key = copyCardKey(drill, recordCrypto.name(other.target).slice(0, 8))
-        await outbox.put({ key, target: other.target, language, audience: { cluster }, message: card, order })
+        await outbox.put({ key, target: other.target, language, audience: { cluster }, message: card, stage })
       }
     },
     reportEvents: (cluster, proxmox, events) =>

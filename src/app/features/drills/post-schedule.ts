@@ -4,7 +4,7 @@
  *
  * Each run has one message (card) per channel, which we edit as the run goes from announced to waiting to its outcome.
  * The card's key is derived from the schedule, the run's due time and the channel, so a call that is repeated after a
- * crash posts nothing new. `order` keeps an earlier stage from overwriting a later one.
+ * crash posts nothing new. `stage` keeps an earlier stage from overwriting a later one.
  */
 
 import { copyCardKey } from '../../../core/cards/card-keys.ts'
@@ -45,14 +45,14 @@ export function postSchedules(
   const putCards = async (
     schedule: DrillSchedule,
     at: number,
-    order: number,
+    stage: number,
     buildCard: (context: RenderContext) => Message,
   ) => {
     for (const { target, renderContext } of listChannels(schedule)) {
       const key = toCardKey(schedule, at, target)
       const { language } = renderContext
       const audience = { cluster: schedule.cluster }
-      await outbox.put({ key, target, audience, message: buildCard(renderContext), language, order })
+      await outbox.put({ key, target, audience, message: buildCard(renderContext), language, stage })
     }
   }
 
@@ -79,14 +79,14 @@ export function postSchedules(
           audience,
           message,
           language,
-          order: CardStage.final,
+          stage: CardStage.final,
         })
       }
     },
     async reportEnd(schedule) {
       const { id, target, cluster, language } = schedule
       const message = scheduleEndCard(schedule, createRenderContext(strings, access, schedule))
-      await outbox.put({ key: `over-${id}`, target, audience: { cluster }, message, language, order: CardStage.final })
+      await outbox.put({ key: `over-${id}`, target, audience: { cluster }, message, language, stage: CardStage.final })
     },
   }
 }

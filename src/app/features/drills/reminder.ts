@@ -41,7 +41,7 @@ export function startDrillReminder(
       const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext, obstacles)
       const key = `overdue-${recordCrypto.name([cluster, monday, target]).slice(0, 12)}`
       const { language } = renderContext
-      await outbox.put({ key, target, audience: { cluster }, message, language, order: CardStage.final })
+      await outbox.put({ key, target, audience: { cluster }, message, language, stage: CardStage.final })
     }
   }
 

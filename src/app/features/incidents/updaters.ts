@@ -95,12 +95,12 @@ export function createIncidentUpdater(
       if (step) reply.topic = `${card}.${job}.${makeId(step.subject)}`
 
       // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
-      const order = step?.isEnd ? CardStage.final + 1 : CardStage.final
+      const stage = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
       const record = await runtime.runs.record(job)
       const audience = record ? audienceOf(record) : { cluster }
       // On Slack and Discord, `routeReply` makes the replies of one topic share a message.
-      await outbox.put(routeReply({ ...place, key, order, audience, message: reply }))
+      await outbox.put(routeReply({ ...place, key, stage, audience, message: reply }))
     },
     maintenanceWindows: () => oncall.windows(),
     endMaintenanceOfReplacedGuests: (applied) => endMaintenanceOfReplacedGuests(applied, { oncall, proxmox, cluster }),

@@ -67,7 +67,7 @@ function createMessageCallbacks({ outbox }: Runtime): Omit<ScheduleActions<TestS
     message: Message,
   ): Promise<void> => {
     const key = `restore-test-${id}.${keySuffix}`
-    await outbox.put({ key, target, language, audience: { cluster }, message, order: CardStage.final })
+    await outbox.put({ key, target, language, audience: { cluster }, message, stage: CardStage.final })
   }
 
   return {

@@ -41,7 +41,7 @@ export async function reportUnwatched(runtime: Runtime, cluster: string, period:
       cluster,
       language: renderContext.language,
       message: unwatchedCard(period, { cluster, shutdownAtMs }, renderContext),
-      order: CardStage.final,
+      stage: CardStage.final,
     })
   }
 }

@@ -227,7 +227,7 @@ async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Messag
     audience: audienceOf(order),
     seenAtSeconds,
     message: { ...message, fields },
-    // `order` here is the message's stage, not a command. This message is never updated.
-    order: CardStage.final,
+    // This message is never updated.
+    stage: CardStage.final,
   })
 }

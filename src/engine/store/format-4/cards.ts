@@ -17,7 +17,7 @@ import { type OldMessage, toOneForm } from './one-form.ts'
 import { listSealed, openField, replaceIfChanged } from './signed-records.ts'
 import { withoutCountdown } from './timers.ts'
 
-type OldCard = Omit<Card, 'key' | 'order'> & { message: OldMessage }
+type OldCard = Omit<Card, 'key' | 'stage'> & { message: OldMessage }
 type OldBody = MessageBody & { message: OldMessage }
 
 export async function* findCards(context: StoreContext): AsyncGenerator<Conversion> {

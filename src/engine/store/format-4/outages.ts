@@ -65,7 +65,7 @@ async function* findOutageCards(
   for await (const { key } of scanKeys(redis, `${prefix}:card:ups-${beganAtMs}-`, 'hash')) {
     const id = key.slice(`${prefix}:card:`.length)
     const [sealed, version] = await redis.hmget(key, 'sealed', 'version')
-    const card = recordCrypto.verify('card', id, sealed ?? '') as Omit<Card, 'key' | 'order'> | undefined
+    const card = recordCrypto.verify('card', id, sealed ?? '') as Omit<Card, 'key' | 'stage'> | undefined
     // The outage's notices, such as `ups-START-countdown-HASH`, stay as they are.
     if (!card || id !== `ups-${beganAtMs}-${recordCrypto.name([cluster, card.target])}`) continue
 

@@ -59,7 +59,7 @@ interface OldMessage {
 
 interface OldCard {
   key: string
-  content: Omit<Card, 'key' | 'order'>
+  content: Omit<Card, 'key' | 'stage'>
   sealed: string
 }
 

@@ -18,7 +18,7 @@ export function practiceSecrets(outbox: Outbox): Secrets {
   return {
     async request({ job, label, language, target }) {
       const message = notice('password-given', language, { label })
-      await outbox.put({ key: `password-${job}`, target, language, message, order: CardStage.final })
+      await outbox.put({ key: `password-${job}`, target, language, message, stage: CardStage.final })
       // `cli` is normally the shell command for entering the secret, which isn't needed here.
       return { handle: 'practice', cli: '' }
     },

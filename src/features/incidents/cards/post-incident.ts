@@ -57,7 +57,7 @@ function buildMainCard(incident: Incident, { target, renderContext }: IncidentCh
     cluster: findButtonCluster(incident),
     audience: { cluster: incident.cluster },
     message: incidentCard(incident, renderContext),
-    order: incident.version,
+    stage: incident.version,
   }
 }
 
@@ -84,7 +84,7 @@ function buildReplyCard(incident: Incident, mainCard: Card, reply: ThreadReply):
     audience: mainCard.audience,
     message,
     // Entries are numbered in sequence, so an edit for a newer entry always wins over an earlier state of the reply.
-    order: CardStage.final + reply.newestEntry.seq,
+    stage: CardStage.final + reply.newestEntry.seq,
   })
 }
 

@@ -33,14 +33,14 @@ export async function askToResolve(
     { id: 'cancel', label: actions.cancel } as const,
   ]
   const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons } as const
-  const order = CardStage.waiting
+  const stage = CardStage.waiting
   await outbox.put({
     key: thread.replace('.', questionKeyInfix),
     target,
     thread,
     audience: { cluster: incident.cluster },
     language: locale.language,
-    order,
+    stage,
     message,
   })
 }
@@ -55,5 +55,5 @@ export async function closeQuestion(
   const thread = key.replace(questionKeyInfix, '.')
   const message = { title, state: 'info' } as const
   const audience = (await outbox.find(key))?.audience
-  await outbox.put({ key, target, thread, audience, language, order: CardStage.decided, message })
+  await outbox.put({ key, target, thread, audience, language, stage: CardStage.decided, message })
 }

@@ -97,7 +97,7 @@ export class Heartbeat {
     if (isInFlight) return
 
     const message = { title: String(now()), state: 'ok' } as const
-    await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, order: card?.order ?? 0 })
+    await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, stage: card?.stage ?? 0 })
   }
 
   /**

@@ -193,7 +193,7 @@ export class OncallNotifier {
 
     const cluster = findButtonCluster(incident)
     const target = directTargetOf(identity)
-    await outbox.put({ key, target, cluster, message, order: incident.version, language: context.language })
+    await outbox.put({ key, target, cluster, message, stage: incident.version, language: context.language })
   }
 
   /** Tells everybody who was alerted that the incident has ended, except the person who resolved it. */
@@ -220,7 +220,7 @@ export class OncallNotifier {
     const context = await renderContextOf(person, way)
     const end = writeEndMessage(incident, context)
     const message = { ...end, title: nameClusterInTitle(end.title, incident.cluster, clusterNames) }
-    await outbox.put({ key: `end.${key}`, target: directTargetOf(way), message, order: 0, language: context.language })
+    await outbox.put({ key: `end.${key}`, target: directTargetOf(way), message, stage: 0, language: context.language })
   }
 
   async #isSent(page: string, incidentId: string): Promise<boolean> {
@@ -276,7 +276,7 @@ export class OncallNotifier {
         target,
         audience: { cluster: incident.cluster },
         message,
-        order: 0,
+        stage: 0,
       })
     }
   }

@@ -103,7 +103,7 @@ function buildOffer({ phase, shown }: ShutdownRecord, values: { key: string; clu
     cluster: values.cluster,
     target,
     language,
-    order: CardStage.final,
+    stage: CardStage.final,
     message: {
       title: interpolate(texts.title, values),
       state: 'warning',

@@ -30,7 +30,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const message = await services.upsCountdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
 
     const key = replyCardKey(services.hash(event))
-    await services.outbox.put({ key, target, thread: card, cluster, language, message, order: CardStage.final })
+    await services.outbox.put({ key, target, thread: card, cluster, language, message, stage: CardStage.final })
   }
   // Running `take` twice is safe, since a second abort only reports that it was already aborted.
   return { line: 'cancel', isRepeatable: true, take }

@@ -58,7 +58,7 @@ export function buildUpsCards(
     message,
     language: renderContext.language,
     // The outbox uses this to tell newer versions of a message from older ones.
-    order: version,
+    stage: version,
   }))
 }
 

@@ -50,7 +50,7 @@ beforeEach(async () => {
   services.cardClicks = [...services.cardClicks, pageClicks]
 
   incidents.begin(id, { kind: 'node.lost', node: 'pve3' })
-  await outbox.put({ key: channelCard, target: 'web:general', order: 0, message: await readCard() })
+  await outbox.put({ key: channelCard, target: 'web:general', stage: 0, message: await readCard() })
   await harness.say('incident ack')
 })
 afterEach(() => harness.closeClients())

@@ -20,7 +20,7 @@ function buildCards(state: UpsState, language: Language = 'en'): Card[] {
     { ...about, isSilent: silence?.phase === 'alerted', forcedFlag },
     renderContext,
   )
-  return [{ key: `incident-${outage.beganAtMs}`, target: 'web:ops', order: 0, message }, ...notices]
+  return [{ key: `incident-${outage.beganAtMs}`, target: 'web:ops', stage: 0, message }, ...notices]
 }
 
 /** The title of each message in the channel, as it ends up. */

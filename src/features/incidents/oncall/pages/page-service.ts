@@ -222,7 +222,7 @@ export class PageService implements Pages {
 
       const { language } = await renderContextOf(by, by)
       const message = writeSenderNotice(page, language)
-      await outbox.put({ key, target: directTargetOf(by), message, language, order: getCardOrder(page) })
+      await outbox.put({ key, target: directTargetOf(by), message, language, stage: getCardStage(page) })
     }
 
     const reminderKey = `handover.${id}.unanswered`
@@ -257,7 +257,7 @@ export class PageService implements Pages {
       target: directTargetOf(account),
       message: writeDirectMessage(page, context),
       language: context.language,
-      order: getCardOrder(page),
+      stage: getCardStage(page),
     })
   }
 
@@ -275,10 +275,10 @@ export class PageService implements Pages {
       ...writeStatusCard(page, { language, strings: strings[language] }),
       request: commandReply.message.request,
     }
-    const card = { key, target, audience, language, message, order: getCardOrder(page) }
+    const card = { key, target, audience, language, message, stage: getCardStage(page) }
     await outbox.put(thread === undefined ? card : { ...card, thread })
   }
 }
 
 /** Returns a version number that grows as the page progresses, so that the outbox can drop outdated updates. */
-const getCardOrder = (page: PageState): number => CardStage.final + countFacts(page)
+const getCardStage = (page: PageState): number => CardStage.final + countFacts(page)
