@@ -5,6 +5,8 @@
  * src/tooling/bundle.mjs writes the caches at build time. For that, the bundle is CommonJS, and this file replaces
  * `require` between the bundle's files. The caches only help during startup, since V8 rejects them once `limitGarbage`
  * has changed its flags.
+ *
+ * CommonJS has no top-level `await`, so only the web page's code may use it.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

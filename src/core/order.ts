@@ -16,7 +16,7 @@ import type { Identity, PoolScope, Role } from './roles.ts'
  * A user's request to run one command, as it is passed from the parser to the worker.
  *
  * An order is plain JSON, so that it can be stored while it waits. It contains no permissions, because we look those up
- * each time they are needed. See `docs/develop/architecture.md` for the full flow.
+ * each time they are needed.
  */
 export interface Order {
   /**

@@ -9,6 +9,8 @@
  *
  * A command runs with its redacted line, so a rule must not match a valid argument, and must leave quotes balanced.
  * The input is untrusted, so no pattern may allow unbounded backtracking.
+ *
+ * The outbox doesn't redact, because some cards deliver a secret on purpose, such as a sign-in link.
  */
 import type { Message } from './message.ts'
 import { splitUrl, urlPattern } from './url-parts.ts'

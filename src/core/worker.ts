@@ -232,7 +232,9 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   /** Returns the workers whose jobs may run while this job holds their locks, given the steps stored so far. */
   sharesLocksWith?(results: StoredSteps<keyof E['steps'] & string>): readonly string[]
   text: Bilingual<E>
-  /** Runs the job. Its outcome must rest on `step.verify`, so that no job ends green without reading its result back. */
+  /**
+   * Runs the job. Its outcome must rest on `step.verify`, so that no job ends green without reading its result back.
+   */
   run(context: RunContext<z.output<S>, E>): Promise<Verified<OutcomeWith<Placeholders<E['done']>>>>
   /**
    * Returns whether the cluster proves that the job has already made its change, in which case the job keeps its plan.

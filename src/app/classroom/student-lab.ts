@@ -7,6 +7,10 @@
  *
  * A cluster is only saved to a file while it is idle. After a crash, the student gets the last saved cluster, or the
  * lesson's starting state if there is none.
+ *
+ * The installation runs inside the bot process, with its own worker, key, Redis prefix and configuration. Commands need
+ * not filter by student, because their services see only that student's data. Its client reaches the simulator through
+ * a pipe, which saves the cost of TLS.
  */
 
 import { setFlagsFromString } from 'node:v8'

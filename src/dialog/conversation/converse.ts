@@ -9,7 +9,9 @@
  * 4. Add the message to the history.
  * 5. Ask which guest is meant, or let the natural-language resolver reply.
  *
- * See "A conversation" in docs/develop/architecture.md.
+ * A follow-up such as "no, 8G" changes the last command's values (amend.ts), and "reboot it" takes its subject or topic
+ * from the history (pronouns.ts, topics.ts). A remembered topic never leads to a destructive command. Each line gets a
+ * new card, and the previous one points to it in `replacedBy`. Don't tune this to the `held-out` files of its tests.
  */
 
 import type { Turn } from '../../core/conversation.ts'

@@ -10,8 +10,7 @@
  * ambiguous names, and `interpret` handles scheduling.
  *
  * A wrong answer to a question costs little, but a wrong change can do harm. So a change must be explicitly requested,
- * and the riskier it is, the higher the score it needs. See "From a sentence to a command" in
- * docs/develop/architecture.md.
+ * and the riskier it is, the higher the score it needs. See resolve-line.ts.
  */
 
 import type { Risk } from '../../core/command.ts'

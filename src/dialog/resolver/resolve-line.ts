@@ -9,7 +9,17 @@
  * - If the change would ignore some of the user's words, we ask about them.
  * - Without a good candidate, the user gets the command parser's original error.
  *
- * See "From a sentence to a command" in docs/develop/architecture.md.
+ * The resolver runs inside the bot and sends the text nowhere. It knows only the names that the user may list, and
+ * never plans a line with a host's address or a URL, because planning would contact that address. Its stages are:
+ * 1. words.ts, entities.ts and lexicon.ts find what each word means: a term, or a value such as a guest's name.
+ * 2. sentence.ts finds which words form a request, a statement, a question, a negation or a condition.
+ * 3. match.ts and fill-arguments.ts score how much of the sentence each command's phrases explain.
+ * 4. interpret.ts and requested.ts choose the candidates. A riskier command needs a higher score.
+ * 5. reading.ts turns relative values such as `nodes:+pve3` into exact arguments.
+ * 6. unaccounted.ts and limits.ts find the words that were not used, or that belong to a "not", "if" or "except".
+ * 7. preview.ts and choose-reply.ts plan each candidate with the user's role, and choose which get a button.
+ *
+ * Don't tune the resolver to the `held-out` files of its tests.
  */
 
 import type { OfferTerms } from '../../core/cards/outbox.ts'

@@ -9,6 +9,8 @@
  * A head identifies an entry by its number and signature. Heads saved outside Redis reveal whether the end of the trail
  * was cut off. The floor is the signed head of the newest entry that was deleted from Redis, and proves that Quorum
  * itself removed the entries up to that point.
+ *
+ * A host deletes an entry from Redis only once it has that entry on disk (see `moveToFiles`).
  */
 import type {
   AuditFault,

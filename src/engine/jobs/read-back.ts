@@ -29,8 +29,8 @@ export interface WorkerEnd {
 }
 
 /**
- * Handles an error from a job or one of its parallel parts, so that a failed read doesn't make an accepted change look like a
- * failure.
+ * Handles an error from a job or one of its parallel parts, so that a failed read doesn't make an accepted change look
+ * like a failure.
  * @throws An error that makes the job retry, while attempts remain. Otherwise throws the original error, unless it came
  *   from `step.verify`.
  */

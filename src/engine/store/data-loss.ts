@@ -3,11 +3,23 @@
  *
  * A crash can lose the last second of writes, a failover loses whatever the replica hadn't received, and a restore
  * loses everything since the backup. A job from before that time may have sent a request to Proxmox that we no longer
- * have a record of, so the job checks the cluster before it sends anything. See "When Redis loses data" in
- * docs/develop/architecture.md.
+ * have a record of, so the job checks the cluster before it sends anything.
  *
  * Redis generates a new `run_id` every time it starts. We store the last `run_id` that we saw along with the data, so a
  * different one means that there was a restart or a failover.
+ *
+ * A loss has these consequences:
+ * - A job that was ordered before it searches the cluster for its own requests, until 30 seconds after the loss (5
+ *   minutes for the reboot or shutdown of a node). This requires the clocks of Redis and of Quorum's hosts to agree.
+ * - A job that has lost all its steps is planned again, unless its worker's `hasActed` finds the change. The new plan
+ *   may mistake the job's own change for someone else's, and then fail or ask for a new confirmation.
+ * - A process that reconnects to Redis while it handles an event, a job or a delivery handles that item again.
+ * - The web chat restarts its sequence numbers from the time of the loss, so that open pages miss no message.
+ * - Any running process that has seen an audit entry which is now missing reports the loss. If no such process is left,
+ *   the loss only shows against the signatures that are saved daily.
+ *
+ * record-monitor.ts finds single records that are missing or have reverted. For a new collection, use `SealedHash`,
+ * which registers its records there.
  */
 import type { Redis } from './redis.ts'
 

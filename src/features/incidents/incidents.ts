@@ -7,6 +7,16 @@
  *
  * Times are ISO 8601 strings unless their name gives a unit. Some are on Proxmox's clock and some on ours, and the two
  * may differ.
+ *
+ * An incident opens when a problem begins. An acknowledgement lasts until it expires, or until a problem begins that
+ * the card hadn't announced. The incident is resolved once all problems are over and all guests run, or by a user, and
+ * it reopens if a problem returns within a minute. These files decide the rest:
+ * - effects.ts: which problem a kind of event begins or ends
+ * - separate-expected.ts: whether a running job expected the event, so that it opens no incident
+ * - grouping.ts: which incident an event belongs to
+ * - alerts.ts: whether users are alerted again, and oncall/paging.ts: who is notified, and when
+ * - refresh-incident.ts: what changes without an event, such as a guest that runs again
+ * - faults/ and verdicts/: why a guest died or froze, and why a node went down
  */
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
 import type { PredictedRecovery } from '../../cluster/ha/prediction/recovery.ts'
@@ -217,8 +227,7 @@ export interface Problem {
 }
 
 /**
- * One or more related problems in a cluster, from the first event until they are over. See "The life of an incident" in
- * docs/develop/architecture.md.
+ * One or more related problems in a cluster, from the first event until they are over.
  *
  * Incidents are stored as JSON for half a year, so don't rename their fields.
  */

@@ -7,6 +7,10 @@
  *
  * A start removes each entry once it has restored it, so until the phase is `started`, the record describes the
  * remaining work.
+ *
+ * Both jobs and the UPS rule share this record, and store each change in it before they make it. Its phase goes from
+ * `stopping` to `down`, `starting` and `started`. A start may follow a shutdown that ended halfway, and a shutdown that
+ * interrupts a start keeps the list of guests to start.
  */
 import type { Startup } from '../../cluster/guests/config/startup.ts'
 import type { Language } from '../../core/language.ts'

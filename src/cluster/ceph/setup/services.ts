@@ -3,8 +3,8 @@
  * keep the cluster map and decide by majority), the managers (which report usage), the pool and its Proxmox storage.
  *
  * A Proxmox task can finish with OK before the daemon works. So each step that starts a task first waits for the task,
- * and then until Ceph itself shows the result. If the job crashes and is rerun, `step.run` skips the finished steps, and
- * `step.startTask` finds the task that was already started, so only the waiting is repeated.
+ * and then until Ceph itself shows the result. If the job crashes and is rerun, `step.run` skips the finished steps,
+ * and `step.startTask` finds the task that was already started, so only the waiting is repeated.
  */
 import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'

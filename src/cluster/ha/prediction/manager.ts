@@ -14,8 +14,8 @@ import { findBlocker } from '../../guests/start-blockers.ts'
 import { listLinkedSids } from '../affinity.ts'
 import { type ClusterModel, listMaintenanceNodes, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
 import { NodeSelector } from '../selection.ts'
-import { indexModel } from './model-index.ts'
 import type { PendingMigration } from './migration-cases.ts'
+import { indexModel } from './model-index.ts'
 
 /**
  * How the manager chooses among nodes that the rules prefer equally. The `basic` scheduler picks the node with the

@@ -11,9 +11,9 @@ import { type ClusterModel, listMaintenanceNodes, openNodesOf } from '../cluster
 import type { LossKind, Prediction } from './impact.ts'
 import { listScorings, ManagerSimulation, type Scoring } from './manager.ts'
 import { mergeMigrationCases, mergeVersions } from './merge-predictions.ts'
+import { listMigrationCases, type PendingMigration } from './migration-cases.ts'
 import { indexModel } from './model-index.ts'
 import type { NodeFailure, ShutdownAction } from './node-failure.ts'
-import { listMigrationCases, type PendingMigration } from './migration-cases.ts'
 import { predictGuest } from './predict-guest.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 

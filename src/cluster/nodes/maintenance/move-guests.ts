@@ -5,9 +5,9 @@
  * An HA guest has to be moved by the HA manager. Proxmox only queues that request and returns no task, so we poll the
  * HA status: first until the move begins, because the manager may silently drop the request, and then until it ends.
  *
- * Each guest's progress is stored in separate steps (`step.run` and `step.change`, keyed by `iteration`). After a crash,
- * the job skips the finished steps. For the current guest, it finds the existing migration task or sees that HA already
- * has the request, instead of sending it again.
+ * Each guest's progress is stored in separate steps (`step.run` and `step.change`, keyed by `iteration`). After a
+ * crash, the job skips the finished steps. For the current guest, it finds the existing migration task or sees that HA
+ * already has the request, instead of sending it again.
  */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'

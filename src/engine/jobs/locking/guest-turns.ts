@@ -4,6 +4,10 @@
  *
  * The job stores its progress, which core/work/held-guests.ts uses to decide whether later commands and jobs must wait.
  * A guest is marked as current as soon as the previous one is finished, so that no command can slip in between.
+ *
+ * A drain holds the locks on HA and on its node throughout, so a job that waits for one of those releases its guests in
+ * the meantime. `node update`, `node rescue` and `blueprint apply` don't use this, and hold all their guests to the
+ * end.
  */
 import { interpolate } from '../../../core/language.ts'
 import { pause } from '../../../core/pause.ts'

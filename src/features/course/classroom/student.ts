@@ -4,7 +4,7 @@
  *
  * Each lesson has a guided part with steps to follow, and usually a graded challenge. The course also has an exam.
  * Opening any of these parts resets the cluster to that part's starting state, but keeps the student's progress. See
- * docs/develop/architecture.md for how a student's lab is isolated from everything else.
+ * app/classroom/student-lab.ts for how a student's lab is isolated from everything else.
  */
 import type { Explanation } from '../../../core/command.ts'
 import type { TextNode } from '../../../core/text-node.ts'

@@ -9,6 +9,8 @@
  *
  * Each handler returns a plan: `answer` replies immediately, `changeLab` runs an action, and `afterConfirmation` asks
  * the student first, which we do for every hint that costs points.
+ *
+ * The order of the answers is derived from the seed each time, so the way in which it is drawn must not change.
  */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
