@@ -12,7 +12,7 @@ import { type Bilingual, defineTexts, type Language, type Translate, type Writte
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
 import type { Permission } from './permissions.ts'
 import type { Placeholders, Values, ValuesOf } from './placeholders.ts'
-import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from './ports.ts'
+import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from './ports.ts'
 import type { Identity, PoolScope } from './roles.ts'
 import type { StepRunner, Verified } from './step-runner.ts'
 import type { StepKey, StoredSteps } from './steps.ts'

@@ -81,7 +81,11 @@ function convertStep(worker: string, id: string, result: unknown): NewStep {
   return newKey === undefined ? 'unchanged' : { id: withKey(newKey), result }
 }
 
-export async function* findJobSteps({ redis, prefix, recordCrypto }: StoreContext): AsyncGenerator<Conversion> {
+export async function* findJobSteps({
+  redis,
+  prefix,
+  recordCrypto,
+}: Pick<StoreContext, 'redis' | 'prefix' | 'recordCrypto'>): AsyncGenerator<Conversion> {
   for await (const { key, id: jobId } of scanKeys(redis, `${prefix}:run:`, 'hash')) {
     const { record = '', ...fields } = await redis.hgetall(key)
     const job = recordCrypto.verify('record', jobId, record) as OrderedJob | undefined
