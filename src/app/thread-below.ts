@@ -4,7 +4,7 @@
  */
 import * as discord from '../chat/discord/place.ts'
 import * as slack from '../chat/slack/location.ts'
-import { platformOf } from '../engine/messaging/outbox.ts'
+import { platformOf } from '../engine/messaging/card-store.ts'
 import type { Runtime } from './runtime.ts'
 
 /**

@@ -7,8 +7,8 @@
  */
 
 import { steadyNow } from '../../core/time.ts'
+import type { CardStore, StoredCard } from './card-store.ts'
 import { isProgressEdit } from './delivery.ts'
-import type { CardStore, StoredCard } from './outbox.ts'
 
 /** This is longer than both the longest pause between delivery attempts and a takeover from a dead process. */
 const overdueAfterMs = 40_000

@@ -20,14 +20,9 @@ import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
-import {
-  type BullOutbox,
-  type CardStore,
-  type DeliveryJobData,
-  deliveryQueue,
-  deliveryThreadOf,
-  type StoredCard,
-} from './outbox.ts'
+import { type CardStore, deliveryThreadOf, type StoredCard } from './card-store.ts'
+import { type DeliveryJobData, getThreadId } from './delivery-jobs.ts'
+import { type BullOutbox, deliveryQueue } from './outbox.ts'
 
 /**
  * Sends cards to one chat platform. `isRetry` means that an earlier attempt may have succeeded, so the sender must
@@ -115,7 +110,7 @@ class Delivery {
       if (result.kind === 'done') return
       await this.#delay(job, lockToken, result.retryAfterMs)
     } else {
-      const threadId = job.data.lane
+      const threadId = getThreadId(job.data)
       const result = await this.#deliverThread(threadId)
       if (result.kind === 'done') return
       await this.#delay(job, lockToken, result.retryAfterMs)

@@ -5,7 +5,7 @@
  * to them, and otherwise as a viewer's. People must take turns, because every new reply counts as the current person's.
  */
 import { isAnswer, orderCardKey, replyCardKey } from '../../../src/core/cards/card-keys.ts'
-import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { buttonsIn } from '../../stand-ins/discord/index.ts'
 import type { DiscordMessage } from '../../stand-ins/discord/transcript.ts'
 import { type Fields, fields, list, string } from '../../stand-ins/slack/fields.ts'

@@ -2,10 +2,11 @@
 
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { webSender } from '../../../src/chat/web/sender.ts'
+import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
-import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { markRedis, writeAtOnce } from '../../fixtures/redis-rollback.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'

@@ -1,6 +1,6 @@
 /** Migrates the data that format 3 stored during a power cut. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { findOutages } from '../../../src/engine/store/format-4/outages.ts'
 import { applyConversions, type Conversion, type StoreContext } from '../../../src/engine/store/migration.ts'
 import { writeSnapshot } from '../../../src/engine/store/snapshot.ts'

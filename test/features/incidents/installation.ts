@@ -2,7 +2,7 @@
 import type { AuditEntry } from '../../../src/core/audit.ts'
 import type { Outbox } from '../../../src/core/cards/outbox.ts'
 import type { Access } from '../../../src/core/roles.ts'
-import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import type { IncidentChannel } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'

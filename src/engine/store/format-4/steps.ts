@@ -63,7 +63,8 @@ function convertStep(worker: string, id: string, result: unknown): NewStep {
   if (UnverifiedOutcome.safeParse(result).success) return 'removed'
 
   const [, newKey] = newKeys.find(([oldId, , workers]) => oldId === id && workers.includes(worker)) ?? []
-  const withKey = (key: string): string => id.replace(/\d+$/, key)
+  const [name, oldKey] = id.split('#')
+  const withKey = (key: string): string => (oldKey === undefined ? id : `${name}#${key}`)
 
   // These steps stored an `Observed`, and now store its value. Many workers had `confirmChange`, with the key 0.
   const observed = Observed.safeParse(result).data

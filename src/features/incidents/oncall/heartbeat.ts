@@ -10,7 +10,7 @@
  */
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Secret } from '../../../core/secret.ts'
-import type { CardStore } from '../../../engine/messaging/outbox.ts'
+import type { CardStore } from '../../../engine/messaging/card-store.ts'
 import { capExpiry } from '../../../engine/store/clock-steps.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 
