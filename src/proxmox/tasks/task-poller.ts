@@ -7,7 +7,7 @@
  *
  * A polling round starts every second. It reads the shared list and the task list of each node with running tasks, then
  * the status of one task and the logs of two, rotating through the tasks. So Proxmox gets at most (nodes + 3) requests
- * per second, however many tasks there are.
+ * per second, however many tasks there are. `{ wait: 'routine' }` selects their timeout (see ../http/time-limits.ts).
  *
  * The poller only reads from Proxmox and keeps no durable state of its own. If its process dies, another process
  * acquires the lease within about 5 s and rebuilds the states from the shared list and from Proxmox.
@@ -62,6 +62,9 @@ export interface TaskPollerOptions {
   restMs?: number | undefined
 }
 
+/** `idle` means that the round sent no request to Proxmox. */
+type RoundResult = 'idle' | 'polled'
+
 const roundMs = 1_000
 const logsPerRound = 2
 /**
@@ -81,6 +84,8 @@ const noSuchTask = /no such task|unable to parse/
  * finished ones, and includes tasks that no job is waiting for.
  */
 const extraListRows = 50
+
+const ignoreFailure = (round: () => Promise<void>): Promise<void> => round().catch(() => {})
 
 export class TaskPoller {
   readonly #options: TaskPollerOptions
@@ -121,40 +126,44 @@ export class TaskPoller {
    * must not delay polling the others.
    */
   async #startRoundAndPause(stop: AbortSignal): Promise<void> {
-    const { trackedTasks, clock, tempo = 1, restMs = 0, supervise = (round) => round().catch(() => {}) } = this.#options
-    // Aborting `pause` ends the wait for the next round. `newTask` records whether a task was added in the meantime.
-    const pause = new AbortController()
-    const endPause = () => pause.abort()
-    stop.addEventListener('abort', endPause)
-    const newTask = new AbortController()
-    const unsubscribers = [trackedTasks.onTracked(() => newTask.abort())]
+    const { restMs = 0 } = this.#options
+    const pause = new Pause(this.#options, stop)
+    try {
+      const round = this.#startRound(stop)
+      const interval = pause.wait(this.#intervalMs)
+      const isIdle = (await Promise.race([round, interval])) === 'idle'
 
-    // Start the round, and wait until it finishes or its interval is over. If the round fails, the interval wins.
-    const round = new Promise<'idle' | 'polled'>((resolve) => {
-      void supervise(() => this.round(() => clock.wait(roundMs / tempo / 2, stop)).then(resolve))
-    })
-    const interval = clock.wait(roundMs / tempo, pause.signal)
-    const outcome = await Promise.race([round, interval.then(() => 'unfinished' as const)])
+      // If the round sent no requests, we can poll a new task immediately without exceeding the rate limit.
+      if (isIdle) pause.endOnNextTask()
+      await interval
 
-    // If the round sent no requests, let a new task end the pause. We can poll it immediately without exceeding the
-    // rate limit.
-    if (outcome === 'idle') unsubscribers.push(trackedTasks.onTracked(endPause))
-    await interval
+      const hasNothingToPoll = isIdle && this.#tasks.size === 0 && !pause.wasTaskAdded
+      if (hasNothingToPoll && restMs > 0) await pause.wait(restMs)
+    } finally {
+      pause.close()
+    }
+  }
 
-    // With nothing to poll, rest for longer. A new task or `stop` ends this pause too.
-    const hasNoTasks = this.#tasks.size === 0 && !newTask.signal.aborted
-    if (outcome === 'idle' && hasNoTasks && restMs > 0) await clock.wait(restMs, pause.signal)
+  /** Starts a round and resolves to its result. If it fails, `supervise` gets the error and this never settles. */
+  #startRound(stop: AbortSignal): Promise<RoundResult> {
+    const { clock, supervise = ignoreFailure } = this.#options
+    const waitHalfRound = () => clock.wait(this.#intervalMs / 2, stop)
 
-    stop.removeEventListener('abort', endPause)
-    for (const unsubscribe of unsubscribers) unsubscribe()
+    const { promise, resolve } = Promise.withResolvers<RoundResult>()
+    void supervise(() => this.round(waitHalfRound).then(resolve))
+    return promise
+  }
+
+  get #intervalMs(): number {
+    return roundMs / (this.#options.tempo ?? 1)
   }
 
   /**
-   * Polls once and publishes the results. Returns `idle` if no request was sent to Proxmox.
+   * Polls once and publishes the results.
    * @param waitHalfRound awaited between the two halves of the round, so that the requests don't all go out in one
    *   burst
    */
-  async round(waitHalfRound = async (): Promise<void> => {}): Promise<'idle' | 'polled'> {
+  async round(waitHalfRound = async (): Promise<void> => {}): Promise<RoundResult> {
     // Skip the round if an earlier one is still waiting for Redis. During an outage, rounds would otherwise pile up and
     // then all send their requests at the same time.
     if (this.#isReadingTrackedTasks) return 'idle'
@@ -182,9 +191,13 @@ export class TaskPoller {
     const { trackedTasks } = this.#options
     this.#isReadingTrackedTasks = true
     try {
-      if (await trackedTasks.acquireLease(leaseMs)) return this.#syncTracked(await trackedTasks.tracked())
-      this.#tasks.clear()
-      this.#published.clear()
+      const hasLease = await trackedTasks.acquireLease(leaseMs)
+      if (hasLease) {
+        this.#syncTracked(await trackedTasks.tracked())
+      } else {
+        this.#tasks.clear()
+        this.#published.clear()
+      }
     } finally {
       this.#isReadingTrackedTasks = false
     }
@@ -272,8 +285,9 @@ export class TaskPoller {
     const wasRunning = task.isRunning
     const start = task.nextLogStart
     try {
-      const page = { start, limit: logPageLines }
-      task.addLog(await this.#options.proxmox.taskLog(task.state.upid, page, { wait: 'routine' }), start, wasRunning)
+      const range = { start, limit: logPageLines }
+      const page = await this.#options.proxmox.taskLog(task.state.upid, range, { wait: 'routine' })
+      task.addLog(page, start, wasRunning)
     } catch {
       // Don't fail the job over an unreadable log. We only try again while the task is running.
       task.skipLog()
@@ -303,5 +317,44 @@ export class TaskPoller {
 
   #filterTasks(predicate: (task: FollowedTask) => boolean): FollowedTask[] {
     return [...this.#tasks.values()].filter(predicate)
+  }
+}
+
+/** The time until the next round. It always ends when the poller stops, and on request also when a task is added. */
+class Pause {
+  /** Whether any process has added a task since this pause was created. */
+  wasTaskAdded = false
+  readonly #clock: PollerClock
+  readonly #stop: AbortSignal
+  readonly #unsubscribe: () => void
+  readonly #ended = new AbortController()
+  readonly #end = () => this.#ended.abort()
+  #endsOnNextTask = false
+
+  constructor({ clock, trackedTasks }: TaskPollerOptions, stop: AbortSignal) {
+    this.#clock = clock
+    this.#stop = stop
+    stop.addEventListener('abort', this.#end)
+    this.#unsubscribe = trackedTasks.onTracked(() => this.#noteNewTask())
+  }
+
+  /** Waits for `ms`, or until the pause ends. */
+  wait(ms: number): Promise<void> {
+    return this.#clock.wait(ms, this.#ended.signal)
+  }
+
+  endOnNextTask(): void {
+    this.#endsOnNextTask = true
+  }
+
+  /** Removes the listeners. */
+  close(): void {
+    this.#stop.removeEventListener('abort', this.#end)
+    this.#unsubscribe()
+  }
+
+  #noteNewTask(): void {
+    this.wasTaskAdded = true
+    if (this.#endsOnNextTask) this.#end()
   }
 }
