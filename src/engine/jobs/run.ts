@@ -24,11 +24,12 @@ import {
   type WorkerStrings,
 } from '../../core/worker.ts'
 import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
+import type { Position } from './job-progress.ts'
 import { describeLeftovers } from './leftovers.ts'
 import { forEachGuest } from './locking/guest-turns.ts'
 import { describeEnd, recoverFromFailedRead, type WorkerEnd } from './read-back.ts'
 import { RunCard } from './run-card.ts'
-import type { RunOptions, RunScope } from './run-options.ts'
+import type { RunOptions, RunPorts, RunScope } from './run-options.ts'
 import { grantAccess, grantRoot } from './run-rights.ts'
 import { RunSteps } from './run-steps.ts'
 import { RunTasks } from './run-tasks.ts'
@@ -41,6 +42,7 @@ const cleanUpTimeoutMs = 120_000
 const maxSavedLogLines = 1000
 
 type Context = RunContext<unknown, WorkerStrings>
+type PollTimes = Parameters<Context['pollUntil']>[1]
 
 export class Run {
   readonly record: JobRecord
@@ -62,7 +64,7 @@ export class Run {
   constructor(options: RunOptions) {
     const { record, worker, ports } = options
     this.record = record
-    this.#strings = worker.text[record.language] as WorkerStrings
+    this.#strings = worker.text[record.language]
     this.card = new RunCard(record, worker, ports, options.stored.progress)
     this.cancellation = new Cancellation(record.id, options.stored)
 
@@ -78,7 +80,9 @@ export class Run {
     const { outcome, unread } = await this.#runWorker(context)
     this.#throwIfInterrupted(context)
 
-    const warnings = [...new Set([...(outcome.warnings ?? []), ...this.tasks.takeWarnings()])]
+    const workerWarnings = outcome.warnings ?? []
+    const taskWarnings = this.tasks.takeWarnings()
+    const warnings = [...new Set([...workerWarnings, ...taskWarnings])]
     // The job completed although a user asked to cancel it, so say that first.
     if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
 
@@ -102,7 +106,9 @@ export class Run {
 
     const texts = strings[this.record.language].common.cancelling
     const course = predictCourse(this.#request, await runs.open(this.record.id))
-    this.card.showCancel(`${interpolate(texts.asked, { who: nameOf(by) })} ${texts[course]}`)
+    const whoAsked = interpolate(texts.asked, { who: nameOf(by) })
+    const whatHappensNext = texts[course]
+    this.card.showCancel(`${whoAsked} ${whatHappensNext}`)
   }
 
   /** Returns whether the job must undo its change before it finishes, like a drill that has powered off a node. */
@@ -179,52 +185,91 @@ export class Run {
     return { worker: this.scope.worker, payload: this.record.payload }
   }
 
-  /** Builds the context for the job's worker, or for one of its parts. See `RunContext` for each member. */
+  /**
+   * Builds the context for the job's worker, or for one of its parts. See `RunContext` for each member.
+   * @param part the number of the part, counted from 1, or `wholeJob` for the job's own worker
+   */
   createContext(request: JobRequest = this.#request, part: number = wholeJob): Context {
-    const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
-    const { ports, proxmox, record } = this.scope
+    const { ports, record } = this.scope
+    const interruption = this.cancellation.createInterruption(part, request.worker)
+    const signal = AbortSignal.any([this.signal, interruption])
+    // A cluster can have its own `root` and `services`.
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
-    const clients = ports.guard(
-      { proxmox: proxmox(), root: clusterPorts.root },
-      { record, worker: request.worker, signal },
-    )
+    const { proxmox, root, access } = this.#createClients(request, clusterPorts, signal)
 
     return {
       payload: request.payload,
       job: this.describeJob(),
-      proxmox: clients.proxmox,
-      // Using `root` or `access` throws unless the worker has declared that it needs them.
-      root: grantRoot(request, { ...this.scope, ports: { ...clusterPorts, root: clients.root } }),
-      access: grantAccess(request, this.scope),
+      proxmox,
+      root,
+      access,
+
       step: new RunSteps(this, { part, signal }),
+      pollUntil: (read, times) => this.#pollUntil(read, times, signal),
+      forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
+      claim: (name) => this.#claim(name),
+      readStopRequest: () => this.#readStopRequest(),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
-      readStopRequest: () => this.#readStopRequest(),
-      // Reserve a name such as `vmid:105` under the original job's ID, so that a manual retry of the job can use it
-      // too.
-      claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
-        const timing = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
-        // If the job is cancelled, give up after two minutes of failed reads, so that it doesn't hold its locks while
-        // waiting for a dead node.
-        const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
-        return waitFor(limitedRead, timing, { signal: outlastsCancel ? this.signal : signal, now: ports.steadyNow })
-      },
-      saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
-      forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
-      beginRound: (round) => {
-        // Only show rounds for the top-level job, where a part counts as one unit of progress. If there is just one
-        // round, its steps are more informative.
-        if (part === wholeJob && round.of > 1) this.card.round = round
-      },
+
+      beginRound: (round) => this.#beginRound(round, part),
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: (name, message, options) => this.#postInThread(name, message, options),
+      saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
+
       strings: ports.strings[record.language],
       ...clusterPorts.services,
       translate: createTranslate(this.#strings.strings),
       userError: UserError.unchecked,
       signal,
     }
+  }
+
+  /**
+   * Returns the worker's Proxmox clients. Dangerous writes through `proxmox` and `root` first pass the guards. Using
+   * `root` or `access` throws unless the worker has declared that it needs them.
+   */
+  #createClients(
+    request: JobRequest,
+    ports: RunPorts,
+    signal: AbortSignal,
+  ): Pick<Context, 'proxmox' | 'root' | 'access'> {
+    const unguarded = { proxmox: this.scope.proxmox(), root: ports.root }
+    const guarded = ports.guard(unguarded, { record: this.record, worker: request.worker, signal })
+    const portsWithGuardedRoot = { ...ports, root: guarded.root }
+
+    return {
+      proxmox: guarded.proxmox,
+      root: grantRoot(request, { ...this.scope, ports: portsWithGuardedRoot }),
+      access: grantAccess(request, this.scope),
+    }
+  }
+
+  /** @param workerSignal aborts with the run, and also when a cancellation interrupts the worker */
+  #pollUntil<T>(
+    read: () => Promise<T | undefined>,
+    times: PollTimes,
+    workerSignal: AbortSignal,
+  ): Promise<T | undefined> {
+    const { steadyNow, tempo = 1 } = this.scope.ports
+    const timing = { intervalMs: times.intervalMs / tempo, timeoutMs: times.timeoutMs }
+    const signal = times.outlastsCancel ? this.signal : workerSignal
+    // If the job is cancelled, give up after two minutes of failed reads, so that it doesn't hold its locks while
+    // waiting for a dead node.
+    const limitedRead = this.cancellation.limitSilence(read, steadyNow)
+    return waitFor(limitedRead, timing, { signal, now: steadyNow })
+  }
+
+  /** Reserves a name such as `vmid:105` under the original job's ID, so that a manual retry can use it too. */
+  #claim(name: string): Promise<boolean> {
+    const { cluster, id } = this.record
+    return this.scope.ports.runs.claim(cluster, name, firstJobOf(id))
+  }
+
+  #beginRound(round: Position, part: number): void {
+    // Only show rounds for the top-level job, where a part counts as one unit of progress. If there is just one round,
+    // its steps are more informative.
+    if (part === wholeJob && round.of > 1) this.card.beginRound(round)
   }
 
   async #runWorker(context: Context): Promise<WorkerEnd> {

@@ -134,9 +134,9 @@ describe('the progress', () => {
 
   test('counts the parts of a job, also within a round, and names their steps', () => {
     const { card } = openCard()
-    card.round = { n: 1, of: 3 }
-    card.part = { n: 2, of: 4, worker: toWorker(partTexts) }
-    card.stringsByPart.set(2, partTexts)
+    card.beginRound({ n: 1, of: 3 })
+    card.beginPart({ n: 2, of: 4 }, toWorker(partTexts))
+    card.registerPart(2, toWorker(partTexts))
 
     card.showStep('2/copy')
 
@@ -175,7 +175,7 @@ test("an error of the current part is explained with that part's text", () => {
     {} as RunPorts,
   )
 
-  card.part = { n: 1, of: 2, worker: toWorker({ ...partTexts, errors: errors('part') }) }
+  card.beginPart({ n: 1, of: 2 }, toWorker({ ...partTexts, errors: errors('part') }))
 
   expect(card.errors).toEqual(errors('part'))
 })
