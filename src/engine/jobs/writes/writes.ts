@@ -20,11 +20,11 @@ import { Unavailable, UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { ChangeRequest, TaskRequest } from '../../../core/step-runner.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
-import { mayHaveChanged } from '../journal.ts'
 import type { RunScope } from '../run-options.ts'
 import type { JournalEntry } from '../runs.ts'
 import { waitFor } from '../wait-for.ts'
 import { findOwnTask, hostSlackSeconds } from './find-own-task.ts'
+import { JournalEntryWriter, readEarlierEntry } from './journal-entry-writer.ts'
 import { auditJob, type JobWrite, LeasedSender, requireAllowed } from './leased-sender.ts'
 
 const checkIntervalMs = 500
@@ -33,7 +33,7 @@ const checkIntervalMs = 500
  */
 const requestLifetimeMs = 30_000
 /** How long a change without a task can take to become visible. Proxmox waits this long for its own locks. */
-const appearTimeoutMs = 10_000
+const defaultAppearTimeoutMs = 10_000
 
 interface Change<T> extends JobWrite<T> {
   /** What the request changes, such as a VMID. Shown on the card if the job fails. */
@@ -42,13 +42,13 @@ interface Change<T> extends JobWrite<T> {
   mayHaveAppliedDespite?(error: unknown): Promise<boolean>
 }
 
-type Delivery<T> = { kind: 'answered'; answer: T } | { kind: 'answer-lost'; cause: unknown }
+type SendResult<T> = { kind: 'answered'; response: T } | { kind: 'unanswered'; cause: unknown }
 
 export class Writes {
-  readonly #run: RunScope
+  readonly #scope: RunScope
 
-  constructor(run: RunScope) {
-    this.#run = run
+  constructor(scope: RunScope) {
+    this.#scope = scope
   }
 
   /**
@@ -57,16 +57,12 @@ export class Writes {
    * @throws Unavailable `outcome-unknown` if the request was sent but no task can be found
    */
   async startTaskOnce(step: string, request: TaskRequest): Promise<{ upid: string; wasStartedEarlier: boolean }> {
-    const { cancellation, ports, record, stored, token } = this.#run
+    const { cancellation, ports, record, stored, token } = this.#scope
     const storedUpid = stored.read<string>(`upid:${step}`)
     if (storedUpid) return { upid: storedUpid, wasStartedEarlier: false }
 
     // No UPID is stored, but an earlier run may still have started the task. Search for it before sending the request.
-    const earlierEntry = this.#readEntry(step)
-    let earlierUpid = await this.#findEarlierTask(request, earlierEntry)
-    earlierUpid ??= await this.findAfterLoss(() => findOwnTask(request, this.#run))
-    if (earlierUpid === undefined && earlierEntry?.state === 'unanswered') throw this.#outcomeUnknown()
-
+    const earlierUpid = await this.#findEarlierTask(step, request)
     const upid = earlierUpid ?? (await this.#startTask(step, request))
 
     // Record the task as sent even if an earlier run started it, so that a cancelled job still waits for the task to
@@ -81,34 +77,20 @@ export class Writes {
 
   /**
    * Makes a change that doesn't start a task. Returns `made`, or `there` if the cluster is already in the desired
-   * state.
+   * state. The result is stored with the step, where ../journal.ts reads it.
    * @throws Unavailable `outcome-unknown` if the request was sent but the change doesn't become visible
    */
   async applyOnce(step: string, request: ChangeRequest): Promise<'made' | 'there'> {
-    const { ports, record } = this.#run
     if (await request.isDone()) return 'there'
+    if (await this.#waitForEarlierChange(step, request)) return 'there'
 
-    // An earlier run may have sent the request already, so give the change time to appear before sending it again.
-    const entry = this.#readEntry(step)
-    if (entry && (await this.#waitForChange(request, remainingRequestMs(entry, ports.now())))) return 'there'
-    if (await this.findAfterLoss(() => findChange(request), request.appearTimeoutMs)) return 'there'
-    if (entry?.state === 'unanswered') throw this.#outcomeUnknown()
-
-    const delivery = await this.#journalAndSend(step, {
-      purpose: request.tidiesUp ? 'tidy-up' : 'change',
-      subject: request.id,
-      auditEntry: { effect: { step, node: record.node, types: [request.call], id: request.id } },
-      send: () => request.send(),
-      mayHaveAppliedDespite: async (error) => mayHaveReachedDevice(error) || mayHaveSavedBeforeFailing(error, request),
-    })
-    // If the response was lost, the change only counts as made once we can see it in the cluster.
-    if (delivery.kind === 'answered' || (await this.#waitForChange(request))) return 'made'
-    throw this.#outcomeUnknown(delivery.cause)
+    await this.#makeChange(step, request)
+    return 'made'
   }
 
   /** Records in the journal that we're about to ask the user to make a change by hand, such as pasting a command. */
   async recordManualChange(step: string, label: string): Promise<void> {
-    const { cancellation, ports, record, token } = this.#run
+    const { cancellation, ports, record, token } = this.#scope
     cancellation.throwIfRequested()
     const entry: JournalEntry = { sentAt: ports.now(), state: 'sent', label }
     await ports.runs.write(record.id, token, `noted:${step}`, entry)
@@ -116,17 +98,18 @@ export class Writes {
 
   /** Asks Proxmox to stop a task. This needs no journal entry, because stopping a task twice is harmless. */
   async stop(upid: string): Promise<void> {
-    const { ports, record, token, proxmox } = this.#run
+    const { ports, record, token, proxmox } = this.#scope
+    // A UPID has the form `UPID:NODE:…`.
     const [, node = ''] = upid.split(':')
     const auditEntry = { effect: { step: 'stop', node, types: [] }, upids: [upid] }
     const confirmLease = () => ports.runs.requireOwner(record.id, token)
-    const write = { purpose: 'stop', auditEntry, send: () => proxmox().stopTask(upid) } as const
-    await new LeasedSender(this.#run, write, confirmLease).send()
+    const write: JobWrite<void> = { purpose: 'stop', auditEntry, send: () => proxmox().stopTask(upid) }
+    await new LeasedSender(this.#scope, write, confirmLease).send()
   }
 
   /** Writes an entry about this job to the audit trail. */
   audit(kind: AuditEntry['kind'], details: Partial<AuditEntry> = {}): Promise<void> {
-    return auditJob(this.#run, kind, details)
+    return auditJob(this.#scope, kind, details)
   }
 
   /**
@@ -134,104 +117,149 @@ export class Writes {
    * before the data loss would have become visible. Returns `undefined` if nothing is found or no data was lost.
    * @param takesMs how long the change can take to appear, if that is longer than `requestLifetimeMs`
    */
-  async findAfterLoss<T>(find: () => Promise<T | undefined>, takesMs = 0): Promise<T | undefined> {
-    const { ports, stored } = this.#run
-    if (stored.lossAt === undefined) return undefined
-
-    const sinceLossMs = Math.max(0, ports.now() - stored.lossAt)
-    return this.#poll(find, Math.max(requestLifetimeMs, takesMs) - sinceLossMs)
+  async findAfterLoss<T>(find: () => Promise<T | undefined>, takesMs?: number): Promise<T | undefined> {
+    const timeoutMs = this.#remainingAfterLossMs(takesMs)
+    return timeoutMs === undefined ? undefined : this.#poll(find, timeoutMs)
   }
 
-  /** Returns the UPID of a task that an earlier run started for this request, if there is one. */
-  async #findEarlierTask(request: TaskRequest, entry: JournalEntry | undefined): Promise<string | undefined> {
-    const { hasBegun, ports, record } = this.#run
-    if (entry) return this.#poll(() => findOwnTask(request, this.#run), remainingRequestMs(entry, ports.now()))
+  /**
+   * Returns the UPID of a task that an earlier run started for this request, or `undefined` if it is safe to send it.
+   * @throws Unavailable `outcome-unknown` if an earlier run lost the response and no task can be found
+   */
+  async #findEarlierTask(step: string, request: TaskRequest): Promise<string | undefined> {
+    const { hasBegun, ports, record } = this.#scope
+    const entry = readEarlierEntry(this.#scope, step)
+    const findTask = () => findOwnTask(request, this.#scope)
+    const isManualRetry = Boolean(record.run)
 
-    // Search once even without a journal entry, because a manual retry doesn't have the failed job's journal. Only the
-    // very first run can safely skip the search.
-    const isRetry = Boolean(record.run)
-    return hasBegun || isRetry ? findOwnTask(request, this.#run) : undefined
+    let upid: string | undefined
+    if (entry) {
+      upid = await this.#poll(findTask, remainingRequestMs(entry, ports.now()))
+    } else if (hasBegun || isManualRetry) {
+      // Search once even without a journal entry, because a manual retry doesn't have the failed job's journal. Only
+      // the very first run can safely skip the search.
+      upid = await findTask()
+    }
+    upid ??= await this.findAfterLoss(findTask)
+
+    if (upid === undefined && entry?.state === 'unanswered') throw this.#outcomeUnknown()
+    return upid
+  }
+
+  /**
+   * Gives a change that an earlier run may have sent time to appear. Returns `false` if it is safe to send it.
+   * @throws Unavailable `outcome-unknown` if an earlier run lost the response and the change doesn't appear
+   */
+  async #waitForEarlierChange(step: string, request: ChangeRequest): Promise<boolean> {
+    const entry = readEarlierEntry(this.#scope, step)
+    if (entry) {
+      const timeoutMs = Math.max(remainingRequestMs(entry, this.#scope.ports.now()), appearTimeoutOf(request))
+      if (await this.#appearsWithin(timeoutMs, request)) return true
+    }
+
+    const afterLossMs = this.#remainingAfterLossMs(request.appearTimeoutMs)
+    if (afterLossMs !== undefined && (await this.#appearsWithin(afterLossMs, request))) return true
+
+    if (entry?.state === 'unanswered') throw this.#outcomeUnknown()
+    return false
   }
 
   async #startTask(step: string, request: TaskRequest): Promise<string> {
-    const delivery = await this.#journalAndSend(step, {
+    const result = await this.#journalAndSend(step, {
       purpose: 'change',
       subject: request.id || request.node,
       auditEntry: { effect: describeTask(step, request) },
       send: () => request.send(),
     })
-    if (delivery.kind === 'answered') return delivery.answer
+    if (result.kind === 'answered') return result.response
 
     // The response was lost, so look for the task. Keep searching during an outage and after a cancellation, because we
     // can't stop a task that we haven't found.
-    const find = () => bestEffort(findOwnTask(request, this.#run), 'without a task the outcome is reported as unknown')
+    const find = () =>
+      bestEffort(findOwnTask(request, this.#scope), 'without a task the outcome is reported as unknown')
     const upid = await this.#poll(find, requestLifetimeMs)
-    if (upid === undefined) throw this.#outcomeUnknown(delivery.cause)
+    if (upid === undefined) throw this.#outcomeUnknown(result.cause)
     return upid
+  }
+
+  async #makeChange(step: string, request: ChangeRequest): Promise<void> {
+    const result = await this.#journalAndSend(step, {
+      purpose: request.tidiesUp ? 'tidy-up' : 'change',
+      subject: request.id,
+      auditEntry: { effect: { step, node: this.#scope.record.node, types: [request.call], id: request.id } },
+      send: () => request.send(),
+      mayHaveAppliedDespite: async (error) => mayHaveReachedDevice(error) || mayHaveSavedBeforeFailing(error, request),
+    })
+    if (result.kind === 'answered') return
+
+    // The response was lost, so the change only counts as made once we can see it in the cluster.
+    const hasAppeared = await this.#appearsWithin(appearTimeoutOf(request), request)
+    if (!hasAppeared) throw this.#outcomeUnknown(result.cause)
   }
 
   /**
    * Adds the change to the journal and sends it. If that fails, records the failure in the journal and throws, unless
-   * only the response was lost, in which case it returns `answer-lost`.
+   * only the response was lost, in which case it returns `unanswered`.
    */
-  async #journalAndSend<T>(step: string, change: Change<T>): Promise<Delivery<T>> {
-    const { card, ports } = this.#run
-    requireAllowed(change.purpose, this.#run)
+  async #journalAndSend<T>(step: string, change: Change<T>): Promise<SendResult<T>> {
+    const { ports } = this.#scope
+    requireAllowed(change.purpose, this.#scope)
 
-    const entry: JournalEntry = {
-      sentAt: ports.now(),
-      state: 'sent',
-      label: card.labelOf(step),
-      subject: change.subject,
-      // This entry overwrites that of an earlier run, so carry over whether that run may have changed something.
-      mayBePartlyDone: mayHaveChanged(this.#readEntry(step)),
-    }
-    // Redis only accepts the entry from the job's owner, so storing it is also how the sender confirms the lease.
-    const sender = new LeasedSender(this.#run, change, () => {
-      // A later run measures the request's lifetime from `sentAt`, so keep that current.
-      entry.sentAt = ports.now()
-      return this.#storeEntry(step, entry)
-    })
+    const entry = new JournalEntryWriter(this.#scope, step, change.subject)
+    // The sender stores the entry before it sends anything. Redis only accepts it from the job's owner, so the same
+    // write confirms that this process still holds the job's lease.
+    const sender = new LeasedSender(this.#scope, change, () => entry.recordSending())
 
     try {
-      return { kind: 'answered', answer: await sender.send() }
+      return { kind: 'answered', response: await sender.send() }
     } catch (error) {
       // Flag a change that may have been applied despite the error, so that the failed job's card lists this step.
-      entry.mayBePartlyDone ||= hasUnrefusedWrite(sender.writeCount, error)
-      entry.mayBePartlyDone ||= (await change.mayHaveAppliedDespite?.(error)) ?? false
-      const isAnswerLost = ports.isOutcomeUnknown(error)
-      await this.#storeEntry(step, { ...entry, state: isAnswerLost ? 'unanswered' : 'failed' })
+      const mayBePartlyDone = entry.mayHaveChangedEarlier || (await mayHaveApplied(change, sender.writeCount, error))
+      const state = ports.isOutcomeUnknown(error) ? 'unanswered' : 'failed'
+      await entry.recordFailure({ state, mayBePartlyDone })
 
-      if (isAnswerLost) return { kind: 'answer-lost', cause: error }
+      if (state === 'unanswered') return { kind: 'unanswered', cause: error }
       throw ports.explain(error) ?? error
     }
   }
 
-  /** Returns the journal entry that an earlier run has stored for the step. */
-  #readEntry(step: string): JournalEntry | undefined {
-    return this.#run.stored.read(`intent:${step}`)
+  /**
+   * Returns how much longer a request that was sent before Redis lost data can take to become visible, which is
+   * negative once that time is over. Returns `undefined` if no data was lost.
+   */
+  #remainingAfterLossMs(takesMs = 0): number | undefined {
+    const { ports, stored } = this.#scope
+    if (stored.lossAt === undefined) return undefined
+
+    const sinceLossMs = Math.max(0, ports.now() - stored.lossAt)
+    return Math.max(requestLifetimeMs, takesMs) - sinceLossMs
   }
 
-  /** Stores a journal entry, and returns the milliseconds left on the job's lease. */
-  #storeEntry(step: string, entry: JournalEntry): Promise<number> {
-    const { ports, record, token } = this.#run
-    return ports.runs.write(record.id, token, `intent:${step}`, entry)
-  }
-
-  #waitForChange(request: ChangeRequest, atLeastMs = 0): Promise<'shown' | undefined> {
-    return this.#poll(() => findChange(request), Math.max(atLeastMs, request.appearTimeoutMs ?? appearTimeoutMs))
+  /** Returns whether the change becomes visible in the cluster in time. A check that fails counts as "not yet". */
+  async #appearsWithin(timeoutMs: number, request: ChangeRequest): Promise<boolean> {
+    const check = async (): Promise<true | undefined> => {
+      const isDone = await bestEffort(request.isDone(), 'the entry stays in the journal as perhaps done')
+      return isDone ? true : undefined
+    }
+    return (await this.#poll(check, timeoutMs)) ?? false
   }
 
   /** Calls `find` at least once, and repeats until it returns a result. Returns `undefined` on timeout. */
   #poll<T>(find: () => Promise<T | undefined>, timeoutMs: number): Promise<T | undefined> {
-    const { signal, ports } = this.#run
+    const { signal, ports } = this.#scope
     const { steadyNow: now, tempo = 1 } = ports
     return waitFor(find, { intervalMs: checkIntervalMs / tempo, timeoutMs }, { signal, now })
   }
 
   #outcomeUnknown(cause?: unknown): Unavailable {
-    return new Unavailable('outcome-unknown', { service: `Proxmox ${this.#run.record.cluster}`, cause })
+    return new Unavailable('outcome-unknown', { service: `Proxmox ${this.#scope.record.cluster}`, cause })
   }
+}
+
+/** Returns whether a change may have taken effect although sending it threw `error`. */
+async function mayHaveApplied<T>(change: Change<T>, writeCount: number, error: unknown): Promise<boolean> {
+  if (hasUnrefusedWrite(writeCount, error)) return true
+  return (await change.mayHaveAppliedDespite?.(error)) ?? false
 }
 
 /**
@@ -263,11 +291,7 @@ async function mayHaveSavedBeforeFailing(error: unknown, request: ChangeRequest)
   return (await bestEffort(request.isDone(), 'an unread change counts as perhaps made')) ?? true
 }
 
-/** Returns `shown` if the change is visible in the cluster, or `undefined` if it isn't yet or the check fails. */
-async function findChange(request: ChangeRequest): Promise<'shown' | undefined> {
-  const isDone = await bestEffort(request.isDone(), 'the entry stays in the journal as perhaps done')
-  return isDone ? 'shown' : undefined
-}
+const appearTimeoutOf = (request: ChangeRequest): number => request.appearTimeoutMs ?? defaultAppearTimeoutMs
 
 const describeTask = (step: string, { node, types, id }: TaskRequest) => ({ step, node, types, id })
 
