@@ -9,15 +9,7 @@
  */
 import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
-import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
-import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
-import {
-  listGroupDifferences,
-  parseGroupNodes,
-  planSavingGroup,
-  readGroupFacts,
-} from '../../../src/cluster/ha/group-plans.ts'
-import { findGroup } from '../../../src/cluster/ha/groups.ts'
+import { HaGroups, parseGroupNodes } from '../../../src/cluster/ha/group-plans.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
@@ -34,6 +26,7 @@ export default defineCommand({
   subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   workers: [haConfig],
+
   args: z.object({
     name: arg.text(),
     // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
@@ -48,36 +41,32 @@ export default defineCommand({
   text,
   phrases,
   examples,
+
   /** Validates the syntax of the name and the node list. Both parsers throw on invalid input. */
   checkValues({ args }) {
     parseRuleName(args.name)
     parseGroupNodes(args.nodes)
   },
+
   async plan(context) {
     const name = parseRuleName(context.args.name)
     // `ha set GUEST group:none` takes a guest out of its group, so no group may have that name.
     if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
 
-    // Prefetch the data that `withFailoverCheck` needs at the end.
-    readPlacementAhead(context.proxmox, context.signal)
-    const facts = await readGroupFacts(context)
+    const groups = await HaGroups.readForSaving(context)
 
-    // Reject a name that an existing group or draft has. `planSavingGroup` is shared with `ha group set`, so it would
-    // silently overwrite the group.
-    const existing = findGroup(facts.groups, name)
+    // Reject a name that an existing group or draft has, because `planSave` would silently overwrite that group.
+    const existing = groups.find(name)
     if (existing) {
-      const differsIn = listGroupDifferences(facts, existing, context.args)
+      const differsIn = groups.listDifferences(existing, context.args)
       // `withMetGoal` lets a pasted block of commands treat this one as done if the existing group matches the
       // arguments.
       throw context.userError('ha-group-exists', { group: name }).withMetGoal({ differsIn })
     }
-    // Other kinds of rule, such as "keep these guests apart", share a namespace with groups. `rules` is only defined on
-    // Proxmox VE 9.
-    const isRuleName = facts.snapshot.rules?.some(({ rule }) => rule === name)
-    if (isRuleName) throw new UserError('ha-name-taken', { rule: name })
+    // Other kinds of rule, such as "keep these guests apart", share a namespace with groups.
+    if (groups.hasRule(name)) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }
-    const plan = await planSavingGroup(haConfig, facts, emptyGroup, context.args)
-    return withFailoverCheck(context, plan)
+    return groups.planSave(haConfig, emptyGroup, context.args)
   },
 })

@@ -8,11 +8,8 @@
  * On Proxmox VE 9, a group is stored as a node affinity rule, and `nofailback` is stored on each guest.
  */
 import { z } from 'zod'
-import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
 import { toCompleteNodeList } from '../../../src/cluster/ha/exact-arguments.ts'
-import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
-import { parseGroupNodes, planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
-import { requireGroup } from '../../../src/cluster/ha/groups.ts'
+import { HaGroups, parseGroupNodes } from '../../../src/cluster/ha/group-plans.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -27,7 +24,9 @@ export default defineCommand({
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   workers: [haConfig],
+
   args: z.object({
+    // `names` declares that the value is the name of an existing group.
     name: arg.text({ names: 'group' }),
     // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
     nodes: arg.text({ lists: 'rankedNodes' }).optional(),
@@ -41,21 +40,19 @@ export default defineCommand({
   text,
   phrases,
   examples,
+
   // Expand free text such as "add pve3 to web" into the group's complete new node list. Otherwise the group would
   // lose its other nodes.
   toExactArguments: toCompleteNodeList,
   checkValues({ args }) {
     if (args.nodes !== undefined) parseGroupNodes(args.nodes)
   },
-  async plan(context) {
-    // Prefetch the data that `withFailoverCheck` needs at the end.
-    readPlacementAhead(context.proxmox, context.signal)
-    const facts = await readGroupFacts(context)
 
+  async plan(context) {
+    const groups = await HaGroups.readForSaving(context)
     // Throw if the group doesn't exist, so that a typo can't create a new one.
-    const group = requireGroup(facts.groups, context.args.name)
+    const group = groups.require(context.args.name)
     // This throws if the group has guests and the command wouldn't change anything.
-    const plan = await planSavingGroup(haConfig, facts, group, context.args)
-    return withFailoverCheck(context, plan)
+    return groups.planSave(haConfig, group, context.args)
   },
 })
