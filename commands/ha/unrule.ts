@@ -10,7 +10,7 @@ import { z } from 'zod'
 import { parseRuleName, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, ruleSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
-import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-plans.ts'
+import { HaGroups } from '../../src/cluster/ha/group-plans.ts'
 import { findStoredName } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -30,15 +30,15 @@ export default defineCommand({
   text,
   examples,
   async plan(context) {
-    const { args, cluster, translate } = context
+    const { args, cluster, strings, translate } = context
     const typedName = parseRuleName(args.rule)
-    const facts = await readGroupFacts(context)
-    const { snapshot, groups, strings } = facts
+    const haGroups = await HaGroups.read(context)
+    const { snapshot, groups } = haGroups
     // The upgrade to Proxmox VE 9 turns the group `web` into the rule `ha-group-web`. Accept either name.
     const rule = findStoredName(snapshot, typedName)
 
     const group = groups.find(({ name }) => name === rule)
-    if (group) return planDeletingGroup(haConfig, facts, group)
+    if (group) return haGroups.planDelete(haConfig, group)
 
     // Before Proxmox VE 9 there are only groups. In a pasted block of commands, `withMetGoal` makes a group or rule
     // that is already gone count as deleted.

@@ -5,8 +5,7 @@
  * workers/ha/ha-config.ts deletes it.
  */
 import { z } from 'zod'
-import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
-import { requireGroup } from '../../../src/cluster/ha/groups.ts'
+import { HaGroups } from '../../../src/cluster/ha/group-plans.ts'
 import { defineCommand, findItemToDelete } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -25,8 +24,8 @@ export default defineCommand({
   phrases,
   examples,
   async plan(context) {
-    const facts = await readGroupFacts(context)
-    const group = await findItemToDelete(context, ['ha-no-group'], () => requireGroup(facts.groups, context.args.name))
-    return planDeletingGroup(haConfig, facts, group)
+    const groups = await HaGroups.read(context)
+    const group = await findItemToDelete(context, ['ha-no-group'], () => groups.require(context.args.name))
+    return groups.planDelete(haConfig, group)
   },
 })

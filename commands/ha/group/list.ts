@@ -3,8 +3,9 @@
  * own group list on every version, including Proxmox VE 9, where the groups are node affinity rules.
  */
 import { z } from 'zod'
+import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
 import { type DrainHold, describeDrainHolds, listDrainHolds } from '../../../src/cluster/ha/drain/drain-holds.ts'
-import { describeGroupNodes, type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import { describeGroupNodes, HaGroups, nameGuests } from '../../../src/cluster/ha/group-plans.ts'
 import type { NodeGroup } from '../../../src/cluster/ha/groups.ts'
 import { warnOfUnknownKeys } from '../../../src/cluster/ha/rule-meaning.ts'
 import { rowButtons } from '../../../src/core/cards/row-buttons.ts'
@@ -13,6 +14,7 @@ import { hasSecondNode } from '../../../src/core/evidence/second-node.ts'
 import { interpolate } from '../../../src/core/language.ts'
 import { formButton } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
+import type { Strings } from '../../../src/core/ports.ts'
 import { isRoleAtLeast } from '../../../src/core/roles.ts'
 import { tableOf } from '../../../src/core/table.ts'
 import { examples, text } from './list.text.ts'
@@ -31,9 +33,8 @@ export default defineCommand({
   text,
   examples,
   async plan(context) {
-    const { translate, cluster, caller } = context
-    const facts = await readGroupFacts(context)
-    const { snapshot, groups, strings } = facts
+    const { translate, cluster, caller, strings } = context
+    const { snapshot, groups } = await HaGroups.read(context)
 
     const title = translate('title', { cluster, count: groups.length })
     if (groups.length === 0 && !hasSecondNode(snapshot.nodes)) return answer({ title, text: strings.ha.onlyNode })
@@ -71,7 +72,7 @@ export default defineCommand({
       group.name,
       describeGroupNodes(group, strings),
       group.strict ? strings.common.yes : strings.common.no,
-      buildNofailbackCell(facts, group, holds),
+      buildNofailbackCell(snapshot, group, holds, strings),
       nameGuests(snapshot, group.sids) || strings.common.none,
     ])
 
@@ -85,21 +86,26 @@ export default defineCommand({
 })
 
 /** Builds the `nofailback` cell, which also mentions any drained node that caused the setting. */
-function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonly DrainHold[]): string {
-  const setting = describeNofailback(facts, group)
+function buildNofailbackCell(
+  snapshot: HaSnapshot,
+  group: NodeGroup,
+  holds: readonly DrainHold[],
+  strings: Strings,
+): string {
+  const setting = describeNofailback(snapshot, group, strings)
   // A drain turns failback off on the group before Proxmox VE 9, and on each guest since then, so look for both.
   const ids = new Set([group.name, ...group.sids])
   const nodes = new Set(holds.filter(({ id }) => ids.has(id)).map(({ node }) => node))
   if (nodes.size === 0) return setting
 
-  return interpolate(facts.strings.ha.drains.cell, { setting, nodes: [...nodes].join(', ') })
+  return interpolate(strings.ha.drains.cell, { setting, nodes: [...nodes].join(', ') })
 }
 
 /**
  * Returns "yes" or "no" for the `nofailback` column. On Proxmox VE 9 each guest has its own setting, so if they differ,
  * this lists the guests without failback instead.
  */
-function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: NodeGroup): string {
+function describeNofailback(snapshot: HaSnapshot, { sids, nofailback }: NodeGroup, strings: Strings): string {
   if (!snapshot.rules || sids.length === 0) return nofailback ? strings.common.yes : strings.common.no
 
   const withoutFailback = snapshot.managed.filter(({ sid, failback }) => sids.includes(sid) && !failback)

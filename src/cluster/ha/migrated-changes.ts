@@ -15,7 +15,7 @@ import {
   withoutUnchanged,
 } from './changes.ts'
 import type { GroupDraft } from './drafts.ts'
-import { computeRuleChanges } from './group-plans.ts'
+import { computeRuleChanges } from './group-changes.ts'
 import { failbackAfterJoining, findGroup, listGroups, type NodeGroup } from './groups.ts'
 import { joinNodeAffinity, leaveRules } from './rule-members.ts'
 

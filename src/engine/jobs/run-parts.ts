@@ -34,7 +34,7 @@ type Context = RunContext<unknown, WorkerStrings>
 /** Runs `request` as sequential part number `position.n`, and shows its steps on the parent's card. */
 export async function runPart(parent: Run, position: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
   const { card, record } = parent
-  card.part = { ...position, worker: request.worker }
+  card.beginPart(position, request.worker)
   const context = createPartContext(parent, position.n, request)
   const outcome = await request.worker.run(context).catch((error: unknown) => {
     if (!(error instanceof UnreadResult)) throw error
@@ -44,7 +44,7 @@ export async function runPart(parent: Run, position: { n: number; of: number }, 
 
   await context.endExpectation({ succeeded: true })
   card.updateFields(numberFields(position.n, outcome.fields ?? []))
-  card.part = undefined
+  card.endPart()
   return outcome
 }
 
@@ -138,7 +138,7 @@ function createPartContext(parent: Run, n: number, request: JobRequest): Context
   const { record, card } = parent
   const context = parent.createContext(request, n)
   const texts = request.worker.text[record.language] as WorkerStrings
-  card.stringsByPart.set(n, texts)
+  card.registerPart(n, request.worker)
 
   return {
     ...context,

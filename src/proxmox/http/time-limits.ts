@@ -38,7 +38,7 @@ export const seriesLimitsMs = {
 export type SeriesWait = keyof typeof seriesLimitsMs
 
 /** A call that is slow even on a healthy node. Its slowness neither marks the endpoint as bad nor causes a failover. */
-interface SlowCall {
+export interface SlowCall {
   method: Method
   /** Matches the path relative to `/api2/json`, with `*` in place of each argument. */
   path: RegExp
