@@ -20,7 +20,7 @@ import {
   planTypedDrill,
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
-import { selectEssentials } from '../../src/features/drills/essentials.ts'
+import { selectEssentialState } from '../../src/features/drills/essential-state.ts'
 import { shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, drillFields, findCheckError, summarizePlan } from '../../src/features/drills/plan-card.ts'
 import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
@@ -79,9 +79,9 @@ export default defineCommand({
         shell: shellCommands(drill, storages),
         clicks: [translate(`click-${fault}`, { node })],
       },
-      // The drill is replanned just before it starts, and needs a new approval if its `essentials` have changed.
+      // The drill is replanned just before it starts, and needs a new approval if its `essentialState` has changed.
       state: selectApprovedPart(prediction),
-      essentials: selectEssentials(prediction),
+      essentialState: selectEssentialState(prediction),
     })
     return withSummary(plan, summarizePlan(prediction, fields, strings, caller.language))
   },

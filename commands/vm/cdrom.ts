@@ -16,7 +16,7 @@ import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import {
   type GuestFacts,
   getConfirmedState,
-  getPlanEssentials,
+  getEssentialState,
   guestTitle,
   readGuest,
   refuseLocked,
@@ -112,7 +112,7 @@ export default defineCommand({
         clicks,
       },
       state: getConfirmedState(facts),
-      essentials: getPlanEssentials(facts, job),
+      essentialState: getEssentialState(facts, job),
     })
   },
 })

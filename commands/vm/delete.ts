@@ -94,7 +94,7 @@ export default defineCommand({
       state: getConfirmedState(facts),
       // Any edit to the configuration stops a scheduled deletion, because even a new note or snapshot may be a reason
       // to keep the guest.
-      essentials: { ...getConfirmedState(facts), digest: null, settings: { ...config, digest: null }, vmid },
+      essentialState: { ...getConfirmedState(facts), digest: null, settings: { ...config, digest: null }, vmid },
     })
     return withEraseGuard(context, facts, listOwnVolumes(guest, config), plan)
   },

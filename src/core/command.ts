@@ -159,7 +159,7 @@ export interface JobPlan {
    * The payload and `state`, without the parts that don't matter, such as a digest that each snapshot changes. If
    * `state` has changed, these are compared in its place.
    */
-  essentials?: unknown
+  essentialState?: unknown
   /**
    * The risk of this particular plan. It can add confirmations and approvals to the command's, but never removes any.
    * With `reads`, the job's result is as private as an answer of the command.

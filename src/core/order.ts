@@ -265,7 +265,7 @@ export interface OrderedJob extends Order, Approved {
   plan?: string
   shown?: ShownPlan
   /**
-   * For a scheduled job without `shown`, the hashes of its plan's `essentials`. Records in version 3 of the storage
+   * For a scheduled job without `shown`, the hashes of its plan's `essentialState`. Records in version 3 of the storage
    * format have a single hash for all of them.
    */
   essentials?: Record<string, string> | string | undefined

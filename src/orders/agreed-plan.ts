@@ -31,12 +31,12 @@ export function hashWork(order: Order, plan: ChangePlan, services: DispatchServi
   return hashParts({ worker: services.catalogue.workerName(worker), work: payload }, services)
 }
 
-/** Hashes the parts of what the plan is based on: its `essentials`, or else its `state`. */
+/** Hashes the parts of what the plan is based on: its `essentialState`, or else its `state`. */
 export function hashFacts(plan: ChangePlan, services: DispatchServices): PartHashes {
-  if (plan.kind === 'action' || plan.essentials === undefined) return hashParts({ state: plan.state }, services)
+  if (plan.kind === 'action' || plan.essentialState === undefined) return hashParts({ state: plan.state }, services)
 
   // `hashWork` covers the payload.
-  const { work: _work, ...facts } = plan.essentials as Record<string, unknown>
+  const { work: _work, ...facts } = plan.essentialState as Record<string, unknown>
   return hashParts(facts, services)
 }
 
@@ -66,11 +66,13 @@ export function listChangedParts(before: PartHashes, after: PartHashes): string[
 
 /** Returns whether the plan has the essentials that a job of an earlier release was scheduled with. */
 export function hasSameEssentials(job: OrderedJob, plan: JobPlan, services: DispatchServices): boolean {
-  if (job.essentials === undefined || plan.essentials === undefined) return false
+  if (job.essentials === undefined || plan.essentialState === undefined) return false
 
   const common = { worker: services.catalogue.workerName(plan.job.worker), risk: plan.risk ?? null }
   // Jobs in version 3 of the storage format have a single hash for all essentials.
   if (typeof job.essentials === 'string')
-    return job.essentials === services.hash({ worker: common.worker, essentials: plan.essentials, risk: common.risk })
-  return listChangedParts(job.essentials, hashParts({ ...plan.essentials, ...common }, services)).length === 0
+    return (
+      job.essentials === services.hash({ worker: common.worker, essentials: plan.essentialState, risk: common.risk })
+    )
+  return listChangedParts(job.essentials, hashParts({ ...plan.essentialState, ...common }, services)).length === 0
 }

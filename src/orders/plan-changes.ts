@@ -94,7 +94,7 @@ export function listPlanChanges(
   const changedFacts = dependsOnHiddenFacts(order, plan, after) ? listChangedParts(before.facts, after.facts) : []
   const acceptedRisks = new Set(listRisks(before))
   const isRiskier = listRisks(after).some((risk) => !acceptedRisks.has(risk))
-  // A scheduled job's fields describe the day on which it was ordered, so its essentials decide in their place.
+  // A scheduled job's fields describe the day on which it was ordered, so its essential state decides in their place.
   const hasSameSubstance = changes.length + changedWork.length + changedFacts.length === 0 && !isRiskier
   if (hasSameSubstance && isScheduledWithEssentials(order, plan)) return []
 
@@ -123,7 +123,7 @@ function dependsOnHiddenFacts(order: Order | OrderedJob, plan: ChangePlan, { cla
 
 function isScheduledWithEssentials(order: Order | OrderedJob, plan: ChangePlan): boolean {
   const isScheduledJob = 'id' in order && order.dueAtMs !== undefined
-  return isScheduledJob && plan.kind === 'job' && plan.essentials !== undefined
+  return isScheduledJob && plan.kind === 'job' && plan.essentialState !== undefined
 }
 
 function listFieldChanges(before: ShownPlan, after: ShownPlan): string[] {

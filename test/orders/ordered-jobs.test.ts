@@ -204,7 +204,7 @@ describe('a job', () => {
       placement,
       defaults: { node: 'pve2' },
       running: 'Changing 100',
-      essentials: { memory: 1 },
+      essentialState: { memory: 1 },
     })
     time.ms -= time.ms % minuteMs
 

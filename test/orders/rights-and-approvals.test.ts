@@ -236,7 +236,7 @@ describe('a confirmation', () => {
       (plan, { services }) =>
         Object.assign(plan, { job: { worker: services.catalogue.worker('start'), payload: { vmid: 7 } } }),
     ],
-    ['the same essentials', true, (plan) => Object.assign(plan, { state: 'calmer', essentials: { state: 'd1' } })],
+    ['the same essentials', true, (plan) => Object.assign(plan, { state: 'calmer', essentialState: { state: 'd1' } })],
   ])('of a plan that has %s by then starts its job: %s', async (_, starts, change) => {
     const toy = changedToy(testRedis)
     const changes: Partial<JobPlan> = {}

@@ -19,7 +19,7 @@ import type { Field } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Values, ValuesOf } from '../../core/placeholders.ts'
 import type { JobRequest } from '../../core/worker.ts'
-import { type GuestFacts, getConfirmedState, getPlanEssentials, guestTitle, readGuest, refuseLocked } from './guest.ts'
+import { type GuestFacts, getConfirmedState, getEssentialState, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 export const guestCommandDefaults = {
   role: 'operator',
@@ -100,7 +100,7 @@ export function planGuestJob<Name extends string = never>(
     warnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
     state: getConfirmedState(facts),
-    essentials: getPlanEssentials(facts, job),
+    essentialState: getEssentialState(facts, job),
     isCumulative,
     defaults,
   }

@@ -6,7 +6,7 @@
  * and state from the guest's own node, and those values take precedence.
  *
  * Time passes between planning a change, the user's confirmation and the job. `getConfirmedState` and
- * `getPlanEssentials` return the values that are compared to detect a change in between. One of them is the `digest`,
+ * `getEssentialState` return the values that are compared to detect a change in between. One of them is the `digest`,
  * Proxmox's checksum of the configuration.
  */
 import { UserError } from '../../core/errors.ts'
@@ -126,7 +126,7 @@ export const getConfirmedState = ({ guest, state, config }: GuestFacts) => ({
  * its digest, because each snapshot changes `parent` and thus the digest, so hourly snapshots would stop every
  * scheduled job. The MAC addresses and UUIDs in it also reveal if another guest has taken over the VMID.
  */
-export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): unknown {
+export function getEssentialState(facts: GuestFacts, { payload }: JobRequest): unknown {
   // The variables with an underscore only serve to leave those keys out.
   const { digest: _digest, parent: _parent, lock: _lock, ...config } = facts.config
   const { digest: _plannedDigest, ...jobPayload } = payload as Record<string, unknown>

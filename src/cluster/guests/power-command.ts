@@ -39,7 +39,7 @@ import { listConnectedAddresses, withStartGuard, withStartGuardFor } from './gua
 import {
   type GuestFacts,
   getConfirmedState,
-  getPlanEssentials,
+  getEssentialState,
   guestCliName,
   guestTitle,
   hasAgent,
@@ -290,7 +290,7 @@ function planForGuest(
       clicks: [interpolate(guests.clickSelect, { vmid, name, node }), translate('click')],
     },
     state: getConfirmedState(facts),
-    essentials: getPlanEssentials(facts, job),
+    essentialState: getEssentialState(facts, job),
     reserves: state.haManaged ? 'ha' : undefined,
   })
 }

@@ -329,8 +329,8 @@ export class JobRunner {
     const explained = this.#options.ports.explain(error)
     if (explained) return { type: 'error', error: explained }
 
-    const incident = this.#options.report(error, { job: record.id, worker: record.worker })
-    return { type: 'error', error: new UserError('internal', { incident }) }
+    const errorId = this.#options.report(error, { job: record.id, worker: record.worker })
+    return { type: 'error', error: new UserError('internal', { incident: errorId }) }
   }
 
   /**

@@ -18,7 +18,7 @@ export const listNamingLocks = (guest: { vmid?: number | undefined; name: string
   `guest:${guest.name.toLowerCase()}`,
 ]
 
-type NamingPlan = Pick<JobPlan, 'fields' | 'warnings' | 'risk'> & Partial<Pick<JobPlan, 'state' | 'essentials'>>
+type NamingPlan = Pick<JobPlan, 'fields' | 'warnings' | 'risk'> & Partial<Pick<JobPlan, 'state' | 'essentialState'>>
 
 /**
  * Returns the plan with a warning and a required confirmation if another guest has this name, and unchanged otherwise.
@@ -41,6 +41,6 @@ export function warnOfNamesakes<T extends NamingPlan>(
     // This risk level is what makes the user confirm.
     risk: 'endangers',
     state: { state: plan.state ?? null, hasNamesake: true },
-    essentials: plan.essentials && { ...plan.essentials, hasNamesake: true },
+    essentialState: plan.essentialState && { ...plan.essentialState, hasNamesake: true },
   }
 }

@@ -15,7 +15,7 @@ import { type DrillPlan, selectApprovedPart } from './predict.ts'
 const passingWarnings: readonly CheckCode[] = ['incidents', 'master']
 
 /** Returns the plan's `state` without these warnings. If one of them is new, users are asked because of its text. */
-export function selectEssentials(plan: DrillPlan): unknown {
+export function selectEssentialState(plan: DrillPlan): unknown {
   const checks = plan.checks.filter(({ code }) => !passingWarnings.includes(code))
   return { state: selectApprovedPart({ ...plan, checks }) }
 }
