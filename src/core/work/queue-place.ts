@@ -26,7 +26,10 @@ function listWithPredecessors(pending: PendingOrder, all: PendingByCard): Pendin
   const found = new Set([pending])
   // Iterating over a `Set` also visits the items added during the loop, so this finds indirect predecessors too.
   for (const { order, needs = [] } of found) {
-    for (const card of [...needs, ...(order.follows ?? [])]) {
+    // Any one of the needed orders may be enough. Once one has left the queue, the order is going to be planned again,
+    // so it no longer follows the others.
+    const openNeeds = needs.every((card) => all.has(card)) ? needs : []
+    for (const card of [...openNeeds, ...(order.follows ?? [])]) {
       const predecessor = all.get(card)
       if (predecessor) found.add(predecessor)
     }
