@@ -41,10 +41,12 @@ function findSnapshotName(order: Order, services: DispatchServices, job?: JobReq
   return name ? order.values[name] : SnapshotPayload.safeParse(job?.payload).data?.snapshot
 }
 
+const splitGuestList = (list = ''): string[] => list.split(/[,;\s]+/).filter(Boolean)
+
 /** Returns the existing guests that the order's arguments refer to by name or VMID. */
 async function readNamedGuests(order: Order, services: DispatchServices): Promise<Guest[]> {
   const argumentNames = [...listArgumentsOfKind(order, 'guest', services), 'guests', 'vmids']
-  const references = argumentNames.flatMap((name) => order.values[name]?.trim().split(/[,; ]+/) ?? [])
+  const references = argumentNames.flatMap((name) => splitGuestList(order.values[name]))
   if (references.length === 0 || order.cluster === '') return []
 
   const { proxmox } = await openCluster(order, services, services.clusters)
@@ -124,13 +126,23 @@ export const guestsOfJob = ({ seen, payload, since }: OrderedJob, worker: Worker
   seen ?? { vmids: listPayloadVmids({ worker, payload }), atSeconds: Math.ceil(since) }
 
 /**
- * Replaces the order's guest argument with the recorded VMID before replanning, because the name may belong to another
- * guest by now. Only applies to orders for a single guest.
+ * Replaces the names in the order's guest argument and in its `guests` list with the recorded VMIDs before replanning,
+ * because a guest may have been renamed, and its name may belong to another guest by now. Leaves the order unchanged
+ * unless it has exactly one name for each VMID, so a selection such as `tag:lab` is evaluated again.
  */
 export function pinGuest(order: Order, { vmids }: SeenGuests, services: DispatchServices): Order {
-  const [name] = listArgumentsOfKind(order, 'guest', services)
-  if (name === undefined || vmids.length !== 1) return order
-  return { ...order, values: { ...order.values, [name]: String(vmids[0]) } }
+  const [argument] = listArgumentsOfKind(order, 'guest', services)
+  const listed = splitGuestList(order.values.guests)
+  const nameCount = listed.length + (argument === undefined ? 0 : 1)
+  // In `backup schedule all`, the word means every guest, even if one of them is called `all`.
+  const isKeyword = /^(?:all|todos)$/i.test(listed.join())
+  if (vmids.length !== nameCount || isKeyword) return order
+
+  // `readNamedGuests` lists the guest argument first.
+  const values = { ...order.values }
+  if (argument !== undefined) values[argument] = String(vmids[0])
+  if (listed.length > 0) values.guests = vmids.slice(-listed.length).join()
+  return { ...order, values }
 }
 
 /**
@@ -145,7 +157,7 @@ export async function refuseReplacedGuests(order: Order, services: DispatchServi
 }
 
 /**
- * Prepares an order for replanning after it has waited for users, by checking its guests and pinning the VMID.
+ * Prepares an order for replanning after it has waited for users, by checking its guests and pinning their VMIDs.
  * @throws UserError if a guest or snapshot has been replaced (see `requireSameGuests`)
  */
 export async function checkWaitingOrder(order: Order, services: DispatchServices): Promise<Order> {
