@@ -23,6 +23,8 @@ import {
   everything,
   listGuestReferences,
   listLineSubjects,
+  listNames,
+  listReservedSubjects,
   matchDependencies,
   members,
   nextVmid,
@@ -167,14 +169,17 @@ async function listEarlierWork(order: Order, services: DispatchServices): Promis
   return [...jobsOldestFirst, ...orders].filter(({ card }) => card !== order.card)
 }
 
-/**
- * Returns the subjects of a pending order. For an open form, returns only the named things that it would change so far,
- * because its empty fields would otherwise act as wildcards.
- */
+/** Returns the subjects with which a pending order holds later ones back. */
 function listPendingSubjects({ kind, order }: PendingOrder, services: DispatchServices): Subjects {
   const subjects = listOrderSubjects(order, services)
+  if (subjects.uses.includes(everything)) {
+    // A drill waits for all other work, but only holds back what its job will. If it names no node, any may be drilled.
+    const nodes = listNames(subjects.changes, 'node')
+    return listReservedSubjects({ nodes: nodes.length > 0 ? nodes : ['*'], vmids: [] })
+  }
   if (kind !== 'form') return subjects
 
+  // The empty fields of an open form would act as wildcards, so keep only the named things that it changes so far.
   const isNamed = (subject: string): boolean => subject.includes(':')
   return { changes: withoutWildcards(subjects).changes.filter(isNamed), uses: [] }
 }
@@ -185,9 +190,10 @@ function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, service
   if (other.cluster !== order.cluster || !catalogue.get(other.path)) return false
   if (other.explain || other.dueAtMs !== undefined) return false
 
-  // Skip orders that wait for all other work, such as drills. If they also held later orders back, unrelated orders
-  // would end up waiting for each other.
-  if (listOrderSubjects(other, services).uses.includes(everything)) return false
+  // An order that waits for all other work, such as a drill, may wait for hours. So it only keeps its place among the
+  // orders that users have answered, where a later `node shutdown` could otherwise make it unsafe.
+  const areBothAnswered = other.answeredAt !== undefined && order.answeredAt !== undefined
+  if (!areBothAnswered && listOrderSubjects(other, services).uses.includes(everything)) return false
 
   // A user who repeats a command wants to see its form or confirmation again, so don't wait for the earlier copy.
   const isRepeated = kind !== 'wait' && other.path === order.path && hash(other.values) === hash(order.values)
