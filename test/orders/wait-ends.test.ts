@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Command } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { everything, wholeNode } from '../../src/core/work/subjects.ts'
 import { watchWaitingOrders } from '../../src/orders/waiting/wait.ts'
 import { visibleText } from '../card-text.ts'
 import { setReader } from '../commands/fixtures/readers.ts'
@@ -206,6 +207,85 @@ test('a line behind the question of its block goes ahead of it when its user pre
   await look()
 
   expect([await statusOf(first), await statusOf(second)]).toEqual(['confirm', 'job'])
+})
+
+describe('a refused line that waits for two questions', () => {
+  /** Confirms the second question, ends its job and confirms the first, all between two runs of the bot's loop. */
+  async function withBothConfirmed() {
+    const toy = waitingToy()
+    const { type, click, endJob, changeCommand, services } = toy
+    const { plan } = services.catalogue.commandAt('toy change')
+    const [first, second] = [await type('web:ana', 'toy risk 100'), await type('web:ana', 'toy risk 100 node:pve2')]
+    changeCommand('toy change', { plan: () => Promise.reject(UserError.unchecked('guest-locked')) })
+    const refused = await type('web:ana', 'toy change 100')
+
+    toy.time.ms += 1
+    await click('web:ana', second, 'confirm')
+    await endJob(second, 'ok')
+    await click('web:ana', first, 'confirm')
+    const readStatuses = () => Promise.all([refused, first].map(toy.statusOf))
+    return { ...toy, refused, readStatuses, stopRefusing: () => changeCommand('toy change', { plan }) }
+  }
+
+  test('runs after the one that is confirmed first, and before the other', async () => {
+    const { look, endJob, refused, readStatuses, stopRefusing } = await withBothConfirmed()
+    stopRefusing()
+    await look()
+    expect(await readStatuses()).toEqual(['job', 'wait'])
+
+    await endJob(refused, 'ok')
+    await look()
+    expect(await readStatuses()).toEqual(['job', 'job'])
+  })
+
+  test('lets the other go first if it is still refused', async () => {
+    const { look, readStatuses } = await withBothConfirmed()
+    await look()
+    await look()
+    expect(await readStatuses()).toEqual(['wait', 'job'])
+  })
+})
+
+describe('beside an approved drill that waits for an unrelated job', () => {
+  async function withWaitingDrill() {
+    const toy = waitingToy()
+    const { type, click, changeCommand } = toy
+    changeCommand('toy drill', { subjects: { changes: wholeNode.changes, uses: [everything] } })
+    const drill = await type('web:ana', 'toy drill 100 node:pve1')
+    await click('web:ana', drill, 'confirm')
+    const job = await type('web:rosa', 'toy change 101')
+    await click('web:luis', drill, 'approve')
+    expect(await toy.statusOf(drill)).toBe('wait')
+
+    async function confirm(line: string): Promise<string> {
+      const card = await type('web:ana', line)
+      await click('web:ana', card, 'confirm')
+      return card
+    }
+    return { ...toy, drill, job, confirm }
+  }
+
+  test('a change that is confirmed for its node runs after it', async () => {
+    const { confirm, endJob, look, statusOf, drill, job } = await withWaitingDrill()
+    const change = await confirm('toy risk 102 node:pve1')
+    await endJob(job, 'ok')
+    await look()
+    expect([await statusOf(drill), await statusOf(change)]).toEqual(['job', 'wait'])
+
+    await endJob(drill, 'ok')
+    await look()
+    expect(await statusOf(change)).toBe('job')
+  })
+
+  test('a change that is confirmed for another node runs at once', async () => {
+    const { confirm, statusOf } = await withWaitingDrill()
+    expect(await statusOf(await confirm('toy risk 102 node:pve2'))).toBe('job')
+  })
+
+  test('a change that needs no confirmation runs at once', async () => {
+    const { type, statusOf } = await withWaitingDrill()
+    expect(await statusOf(await type('web:ana', 'toy change 102 node:pve1'))).toBe('job')
+  })
 })
 
 describe('beside a job on many guests', () => {

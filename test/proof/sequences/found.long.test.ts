@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest'
 import { inWholeRun } from '../../sample.ts'
 import type { Sequence } from './draw.ts'
 import { playSequence } from './play.ts'
-import { openSite } from './trial.ts'
+import { describeSent, hasSucceeded, isAsking, openSite, Trial } from './trial.ts'
 
 const site = await openSite()
 afterAll(() => site.installation.close())
@@ -99,3 +99,34 @@ test.for(['vm snapshot tag:lab name:clean', 'vm snapshot web1 clean'])(
     expect(await play('answered late', `vm delsnapshot tag:lab name:clean; ${line}`)).toEqual([])
   },
 )
+
+test('a line that is confirmed after a drill does not overtake it while the drill waits for a job', async () => {
+  const faults = await Trial.run(site, 'watched', async (trial) => {
+    const drill = await trial.type('drill run pve1 kind:shutdown accept:web1')
+    await trial.follow([drill], () => isAsking(drill))
+    await trial.agree(drill)
+    await trial.follow([drill], () => isAsking(drill))
+    const shutdown = await trial.type('node shutdown pve3')
+    await trial.follow([shutdown], () => isAsking(shutdown))
+
+    // The trial only advances the clock for a job that it follows, so the backup is unfinished at both clicks.
+    const backup = await trial.type('backup run db1')
+    await trial.follow([backup], () => backup.message?.job !== undefined)
+    for (const sent of [drill, shutdown]) {
+      await trial.agree(sent)
+      await trial.follow([sent], () => sent.answeredQuestion === undefined)
+    }
+
+    const sent = [backup, drill, shutdown]
+    await trial.finish(sent)
+    return sent.filter(({ message }) => !hasSucceeded(message!)).map(describeSent)
+  })
+  expect(faults).toEqual([])
+})
+
+test.for([
+  'backup schedule web1,db1 02:30 keep:3; vm set db1 name:db9',
+  'vm suspend web1; vm stop web1; vm start web1',
+])('answered late, no confirmed line is refused: %s', async (lines) => {
+  expect(await play('answered late', lines)).toEqual([])
+})
