@@ -302,7 +302,7 @@ describe('beside a job on many guests', () => {
     }
     const subjects = { changes: ['guest:100', 'guest:101', 'guest:102'], uses: [] }
     const [find, listOrders] = [work.find.bind(work), work.listOrders.bind(work)]
-    work.find = async (id) => ({ ...(await find(id))!, worker: 'guest-bulk', subjects, guestProgress })
+    work.find = async (id) => ({ ...(await find(id))!, subjects, guestProgress })
     work.listOrders = async (cluster) => (await listOrders(cluster)).map((order) => ({ ...order, subjects }))
     return { ...toy, card, guestProgress }
   }

@@ -6,13 +6,12 @@
  * the whole of a nightly backup. Orders check this before they wait, and the engine checks again before it starts their
  * jobs. Guests are identified by subjects such as `guest:100` (see subjects.ts).
  */
-import type { Command } from '../command.ts'
+import type { z } from 'zod'
 import type { Order } from '../order.ts'
-import { byWorker, type OwnJob, type WorkFilter } from './own-work.ts'
-import { mayDestroyData } from './precautions.ts'
-import { listLineSubjects, type Subjects } from './subjects.ts'
-
-export const coversManyGuests: WorkFilter = byWorker('guest-bulk', 'node-drain', 'node-undrain', 'ha-failback')
+import { describeArg } from '../values/args.ts'
+import type { OwnJob } from './own-work.ts'
+import { type CommandEntry, mayLoseLastCopy } from './precautions.ts'
+import { listGuestReferences, listLineSubjects, nextVmid, type Subjects } from './subjects.ts'
 
 /** The facts about a later command or job that determine which guests the bulk job holds against it. */
 export interface LaterWork {
@@ -25,20 +24,22 @@ export interface LaterWork {
 
 const isGuestsOnNodeSubject = (subject: string): boolean => subject.startsWith('guests-on:')
 
-/**
- * Builds the `LaterWork` for an order. The second parameter is the command's catalogue entry, whose `file` is the same
- * for all variants of a command: it is `vm set` for `ct set` too.
- */
 export function describeLaterWork(
   { askedAt, values }: Pick<Order, 'askedAt' | 'values'>,
-  { file, command }: { file: string; command: Command },
+  entry: CommandEntry,
 ): LaterWork {
+  const { command } = entry
   const { changes, uses } = listLineSubjects(command, values)
+  const givesName = Object.entries<z.ZodType>(command.args.shape).some(
+    ([argument, schema]) => argument in values && describeArg(schema).kind === 'name',
+  )
+  // A command that uses `nextVmid`, such as `vm clone`, gives the name to a new guest.
+  const changesExistingGuest = listGuestReferences(command, values).length > 0 && !uses.includes(nextVmid)
+
   return {
     askedAt,
-    // Deleting a snapshot counts too, because the old one may be all that is left if the job fails to take a new one.
-    destroysData: mayDestroyData({ file, command }) || file === 'vm delsnapshot',
-    renamesGuest: file === 'vm set' && values.name !== undefined,
+    destroysData: mayLoseLastCopy(entry),
+    renamesGuest: givesName && changesExistingGuest,
     concernsNodes: [...changes, ...uses].some(isGuestsOnNodeSubject),
   }
 }

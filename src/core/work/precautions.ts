@@ -7,7 +7,7 @@ import type { Command } from '../command.ts'
 /**
  * An entry in the command catalogue. `file` is the same for all variants: it is `vm snapshot` for `ct snapshot` too.
  */
-interface CommandEntry {
+export interface CommandEntry {
   file: string
   command: Command
 }
@@ -31,3 +31,10 @@ export const canReplacePrecaution = (succeeded: CommandEntry, missed: CommandEnt
 /** Returns whether the command can destroy data. We assume that an unknown command can. */
 export const mayDestroyData = (entry: CommandEntry | undefined): boolean =>
   entry === undefined || entry.command.risk === 'destroys' || otherDestroyingCommands.includes(entry.file)
+
+/**
+ * Returns whether the command can lose the only copy of a guest's data if an earlier precaution fails. Deleting a
+ * snapshot can, because the old one is all that is left if the new one wasn't taken.
+ */
+export const mayLoseLastCopy = (entry: CommandEntry): boolean =>
+  mayDestroyData(entry) || entry.file === 'vm delsnapshot'

@@ -12,7 +12,7 @@
  * A job that is held back releases its locks, so jobs can't deadlock.
  */
 import type { Command } from '../../core/command.ts'
-import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
 import { listJobSubjects, matchDependencies, reservesNodes, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -79,9 +79,7 @@ function mayWaitFor(other: OwnOrder, record: JobRecord, command: Command): boole
 
   // A command waits for all others, unless its `waitsFor` limits that. `vm stop` doesn't wait for `vm shutdown`.
   const { only, allBut } = command.waitsFor ?? {}
-  const isAwaitedCommand = only?.includes(other.path) ?? !allBut?.includes(other.path)
-  if (!isAwaitedCommand) return false
-  return blocksOnSharedSubjects(other, record) || coversManyGuests(other)
+  return only?.includes(other.path) ?? !allBut?.includes(other.path)
 }
 
 /** Returns whether a common subject is enough for `other` to hold `record` back, even without a common lock. */

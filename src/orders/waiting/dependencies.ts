@@ -15,7 +15,7 @@ import type { Command } from '../../core/command.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
-import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { describeLaterWork, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import { indexByCard, isAhead } from '../../core/work/queue-place.ts'
 import { resolveSubjects } from '../../core/work/resolve-subjects.ts'
 import {
@@ -50,9 +50,11 @@ export interface EarlierWork extends Pick<Order, 'card' | 'path' | 'requester'> 
   stage: 'job' | 'ahead' | 'overtakable'
 }
 
+type WorkMatcher = (work: EarlierWork) => boolean
+
 /** The current state of a job or order that another order has to wait for. */
 export interface Blocker extends OrderOutcome {
-  /** Set for a job that works through many guests: the guests that the order is waiting for, such as `guest:100`. */
+  /** Set for a job: what the order is waiting for, such as `guest:100`. A job on many guests releases these early. */
   heldGuests?: string[]
 }
 
@@ -93,12 +95,14 @@ export async function findDependencies(order: Order, services: DispatchServices)
   const earlier = await listEarlierWork(order, services)
   if (predecessors.length > 0) return { blockers: predecessors, overtaken: [], earlier }
 
-  const related = await selectRelated(order, earlier, services)
+  const isRelated = await matchRelatedWork(order, earlier, services)
+  const related = earlier.filter(isRelated)
   const overtaken = related.filter(({ stage }) => stage === 'overtakable')
   const aheadCards = related.filter(({ stage }) => stage !== 'overtakable').map(({ card }) => card)
   const outcomes = await readOutcomes(aheadCards.slice(-maxDependencies), services)
   const open = outcomes.filter(({ state }) => state === 'open')
-  const blockers = (await Promise.all(open.map((outcome) => narrowToHeldGuests(outcome, order, services)))).flat()
+  const later = describeLaterWork(order, services.catalogue.get(order.path)!)
+  const blockers = open.flatMap((outcome) => narrowToHeldGuests(outcome, later, isRelated))
 
   // The related work has just finished, so discard the cached cluster state, which may be from before its changes.
   if (blockers.length === 0 && outcomes.length > 0) getPlanClusters(services).withoutNames(order.cluster).memo?.forget()
@@ -106,24 +110,20 @@ export async function findDependencies(order: Order, services: DispatchServices)
 }
 
 /**
- * Narrows a job that works through many guests down to the guests that it currently holds (keeps later work away from).
- * Returns an empty list if the order doesn't conflict with what the job holds. Other work is returned unchanged.
+ * Adds the guests for which the order waits for a job. Returns an empty list if the order doesn't conflict with what the
+ * job currently holds (see core/work/held-guests.ts). A pending order is returned unchanged.
  */
-async function narrowToHeldGuests(outcome: OrderOutcome, order: Order, services: DispatchServices): Promise<Blocker[]> {
+function narrowToHeldGuests(outcome: OrderOutcome, later: LaterWork, isRelated: WorkMatcher): Blocker[] {
+  // Don't skip a job that has no `guestProgress`. It may be a job on many guests that hasn't started yet, and the order
+  // would then wait for all of them.
   const { job, pending } = outcome
-  if (!job || pending || !coversManyGuests(job)) return [outcome]
+  if (!job || pending) return [outcome]
 
-  const held = listHeldSubjects(job, describeLaterWork(order, services.catalogue.get(order.path)!))
-  // Compare the order with the job as a whole, and also with each guest separately to find out which guests it waits
-  // for.
-  const wholeJob: EarlierWork = { ...job, subjects: held, stage: 'job' }
-  const perGuestWork = held.changes.map(
-    (guest): EarlierWork => ({ ...wholeJob, subjects: { changes: [guest], uses: [] } }),
-  )
-  const related = await selectRelated(order, [wholeJob, ...perGuestWork], services)
-  if (!related.includes(wholeJob)) return []
+  const conflictsWith = (subjects: Subjects): boolean => isRelated({ ...job, subjects, stage: 'job' })
+  const held = listHeldSubjects(job, later)
+  if (!conflictsWith(held)) return []
 
-  const heldGuests = related.filter((work) => work !== wholeJob).flatMap(({ subjects }) => subjects.changes)
+  const heldGuests = held.changes.filter((subject) => conflictsWith({ changes: [subject], uses: [] }))
   return [{ ...outcome, heldGuests }]
 }
 
@@ -211,19 +211,19 @@ function mayWaitFor({ waitsFor }: Command, { path, stage }: EarlierWork): boolea
 }
 
 /**
- * Returns the items of `earlier` that conflict with the order over a guest, node, storage or other subject. Wildcard
- * subjects such as `storage:*` only match the requester's own work.
+ * Returns a predicate that checks whether an item of `earlier`, or a part of one, conflicts with the order over a guest,
+ * node, storage or other subject. Reads the cluster only if the comparison needs it.
  */
-export async function selectRelated(
+export async function matchRelatedWork(
   order: Order,
   earlier: readonly EarlierWork[],
   services: DispatchServices,
-): Promise<EarlierWork[]> {
+): Promise<WorkMatcher> {
   const command = services.catalogue.commandAt(order.path)
   const isFromRequester = ({ requester }: EarlierWork): boolean =>
     services.access.samePerson(requester, order.requester)
   const awaitable = earlier.filter((work) => mayWaitFor(command, work))
-  if (awaitable.length === 0) return []
+  if (awaitable.length === 0) return () => false
 
   // Resolve the order's subjects against the cluster where needed, for example so that a guest's name matches its VMID.
   const typedSubjects = listOrderSubjects(order, services)
@@ -242,13 +242,15 @@ export async function selectRelated(
   const dependsOnRequesterWork = matchDependencies(subjects)
   const dependsOnOtherUsersWork = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
 
-  return awaitable.filter((work) => {
+  return (work) => {
+    if (!mayWaitFor(command, work)) return false
+
     // A job's subjects have already been resolved.
     const workSubjects = work.stage === 'job' ? work.subjects : resolve(work.subjects)
     return isFromRequester(work)
       ? dependsOnRequesterWork(workSubjects)
       : dependsOnOtherUsersWork(withoutWildcards(workSubjects))
-  })
+  }
 }
 
 /**

@@ -15,7 +15,7 @@ import type { DispatchServices } from '../events.ts'
 import { describeSetbacks, listMissedPrecautions } from '../missed-precautions.ts'
 import { hideOthersArguments } from '../request.ts'
 import { maxLateMinutes } from '../schedule.ts'
-import { type EarlierWork, hasSubjects, selectRelated } from './dependencies.ts'
+import { type EarlierWork, hasSubjects, matchRelatedWork } from './dependencies.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { isStopCommand } from './wait-card.ts'
 
@@ -90,8 +90,8 @@ async function adjustForOrderGuests(
 
   // Pretend that the job only changed the guests for which it failed, and check whether it still concerns this order.
   const failedPart: EarlierWork = { ...job, subjects: { changes: job.guestProgress.failed, uses: [] }, stage: 'job' }
-  const related = await selectRelated(order, [failedPart], services)
-  return related.length > 0 ? { ...outcome, state: 'failed' } : outcome
+  const isRelated = await matchRelatedWork(order, [failedPart], services)
+  return isRelated(failedPart) ? { ...outcome, state: 'failed' } : outcome
 }
 
 /**
@@ -125,7 +125,8 @@ async function listJobsSinceQuestion(
   const unsuccessful = ended
     .filter(({ card, state }) => card !== order.card && state !== 'ok')
     .map((job): EarlierWork => ({ ...job, stage: 'job' }))
-  return (await selectRelated(order, unsuccessful, services)).map(({ card }) => card)
+  const isRelated = await matchRelatedWork(order, unsuccessful, services)
+  return unsuccessful.filter(isRelated).map(({ card }) => card)
 }
 
 /**

@@ -3,6 +3,7 @@
  */
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
+import { describeLaterWork } from '../../../src/core/work/held-guests.ts'
 import type { OwnJob, OwnWork, WorkFilter } from '../../../src/core/work/own-work.ts'
 import { findEarlierJob } from '../../../src/engine/jobs/earlier-job.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
@@ -58,7 +59,6 @@ const bulk = {
   id: 'j-a',
   state: 'running',
   path: 'backup run',
-  worker: 'guest-bulk',
   subjects: { changes: ['guest:100', 'guest:101', 'guest:102', 'guest:103'], uses: [] },
   guestProgress,
 }
@@ -70,6 +70,7 @@ test.for([
   ['a start that was queued before it began', [100, 101], { ...start, createdAt: 400 }],
   ['a start that became due after it began', [100], { ...start, createdAt: 400, dueAtMs: 600 }],
   ['a rollback', [100, 101, 102], rollback],
+  ['the deletion of a snapshot', [100, 101, 102], { ...rollback, path: 'vm delsnapshot' }],
 ] as const)('a job on many guests holds back %s for the guests %j', async ([, expected, facts]) => {
   for (const requester of ['web:ana', 'web:luis']) {
     const jobs = [{ ...bulk, requester } as unknown as OwnJob]
@@ -83,4 +84,18 @@ test.for([
     }
     expect(heldVmids).toEqual(expected)
   }
+})
+
+test('only `vm set` and `ct set` rename a guest, and only if they are given a name', () => {
+  const listRenaming = (...omitted: string[]) =>
+    catalogue.entries
+      .filter((entry) => {
+        const names = Object.keys(entry.command.args.shape).filter((name) => !omitted.includes(name))
+        const values = Object.fromEntries(names.map((name) => [name, 'a']))
+        return describeLaterWork({ askedAt: 0, values }, entry).renamesGuest
+      })
+      .map(({ path }) => path)
+
+  expect(listRenaming().sort()).toEqual(['ct set', 'vm set'])
+  expect(listRenaming('name')).toEqual([])
 })
