@@ -51,7 +51,7 @@ export default defineCommand({
   risk: 'destroys',
   subjects: { changes: ['power'] },
   // A shutdown may be urgent, so it doesn't wait for these commands to finish.
-  waitsFor: { allBut: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'] },
+  waitsForCommands: { allBut: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [clusterShutdown],
   args: z.object({}),

@@ -43,7 +43,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['power', 'guests-on:*'] },
-  waitsFor: { only: ['cluster shutdown'] },
+  waitsForCommands: { only: ['cluster shutdown'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterStart],
   args: z.object({}),

@@ -31,7 +31,7 @@ export default defineCommand({
   risk: 'changes',
   subjects: { uses: ['ha'] },
   // Don't wait for a running `node reboot`. If its node doesn't come back, users need to take its guests out of HA.
-  waitsFor: { allBut: ['node reboot'] },
+  waitsForCommands: { allBut: ['node reboot'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   workers: [haConfig],
   args: z.object({ guest: arg.guest(), guests: arg.text().optional() }),

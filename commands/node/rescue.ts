@@ -53,7 +53,7 @@ export default defineCommand({
   risk: 'endangers',
   subjects: wholeNode,
   // A rescue is urgent, so it waits for no other commands than these.
-  waitsFor: { only: ['node shutdown', 'node rescue'] },
+  waitsForCommands: { only: ['node shutdown', 'node rescue'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeRescue],
   args: z.object({ node: arg.node(), target: arg.node().optional(), guests: arg.text().optional() }),

@@ -58,7 +58,7 @@ export default defineCommand({
   alsoNeeds: ['admin-requester'],
   subjects: { changes: ['node:{node}'], uses: ['guest:*', 'ha'] },
   // Don't wait for an update that is already running. `plan` rejects the second one instead.
-  waitsFor: { allBut: ['node update'] },
+  waitsForCommands: { allBut: ['node update'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeUpdate],
   args: updateArgs,

@@ -31,7 +31,7 @@ export default defineCommand({
   risk: 'changes',
   subjects: wholeNode,
   // Powering a node on is urgent, so only wait for a shutdown to finish.
-  waitsFor: { only: ['node shutdown'] },
+  waitsForCommands: { only: ['node shutdown'] },
   permissions: [readPermissions.guests, readPermissions.nodes],
   workers: [nodeWake],
   args: z.object({ node: arg.node() }),

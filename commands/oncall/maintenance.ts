@@ -58,7 +58,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   // A window doesn't change the cluster, so it never waits for other commands.
-  waitsFor: { only: [] },
+  waitsForCommands: { only: [] },
   permissions: [readPermissions.nodes, readPermissions.guests],
   args,
   positionals: ['node'],

@@ -14,7 +14,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   // Don't wait for these commands, because the key may be what lets a stuck shutdown finish.
-  waitsFor: { allBut: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'] },
+  waitsForCommands: { allBut: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'] },
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), key: arg.choice(keys, normalizeKey) }),

@@ -12,7 +12,7 @@ export default powerCommand(guestPower, {
   bulk: guestBulk,
   risk: 'endangers',
   // Don't wait for a shutdown or reboot, because stopping is how a user ends one that hangs.
-  waitsFor: { allBut: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'] },
+  waitsForCommands: { allBut: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'] },
   text,
   phrases,
   examples,

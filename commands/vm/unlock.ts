@@ -23,7 +23,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   // Don't queue behind other jobs. It is more useful to fail immediately and say which task holds the lock.
-  waitsFor: { only: ['vm unlock'] },
+  waitsForCommands: { only: ['vm unlock'] },
   workers: [guestUnset],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],

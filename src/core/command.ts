@@ -359,7 +359,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
    * Limits which other commands this one waits for. `only` is for commands that are urgent or don't change the
    * cluster. `allBut` lists those that it overrides or helps to finish, as `vm stop` does with `vm shutdown`.
    */
-  waitsFor?: { only: readonly string[]; allBut?: never } | { allBut: readonly string[]; only?: never }
+  waitsForCommands?: { only: readonly string[]; allBut?: never } | { allBut: readonly string[]; only?: never }
   args: S
   /** The arguments that can be given without their name, in order. There can be at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]

@@ -25,7 +25,7 @@ import {
 import { refuseFaultyBlock, refuseLongBlock } from './blocks/check-block.ts'
 import { askIfStillRunning, identifyBlock } from './blocks/repeated-block.ts'
 import { readMessage } from './read-message.ts'
-import { mayDependOn, waitForTurn } from './turns.ts'
+import { selectRelatedLines, waitForTurn } from './turns.ts'
 
 export class LineOrder {
   readonly #arrivals: Arrivals
@@ -72,9 +72,8 @@ export class LineOrder {
 
         const arrival = arrivals[i]
         // Wait for the lines of other messages that this line may depend on.
-        const earlier = arrivalsAhead[i]!.filter(
-          (other) => !cards.includes(other.card) && arrival && mayDependOn(arrival, other),
-        )
+        const otherLines = arrivalsAhead[i]!.filter((other) => !cards.includes(other.card))
+        const earlier = arrival ? selectRelatedLines(arrival, otherLines) : []
         await (earlier.length === 0 ? this.#handleLine(line) : this.#handleAfter(earlier, line))
       }
     }

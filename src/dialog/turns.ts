@@ -8,16 +8,14 @@
 import { originalCard } from '../core/cards/card-keys.ts'
 import { pause } from '../core/pause.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
+import { mustWait } from '../core/work/must-wait.ts'
 import {
   changesSelection,
   everything,
   listGuestReferences,
   listLineSubjects,
-  matchDependencies,
   members,
   nextVmid,
-  type Subjects,
-  withoutWildcards,
 } from '../core/work/subjects.ts'
 import type { Click, DispatchServices } from '../orders/events.ts'
 
@@ -68,10 +66,7 @@ export async function clickInTurn(
         subjects,
         guests: listGuestReferences(command, order.values),
       }
-      await waitForTurn(
-        ahead.filter((earlier) => mayDependOn(confirmedCommand, earlier)),
-        arrivals,
-      )
+      await waitForTurn(selectRelatedLines(confirmedCommand, ahead), arrivals)
     }
     await handle()
   } finally {
@@ -81,23 +76,26 @@ export async function clickInTurn(
 
 const isVmid = (reference: string): boolean => /^\d+$/.test(reference)
 
-/**
- * Returns whether `later` may depend on `earlier`. This doesn't query the cluster, so it has to be conservative: a name
- * may refer to any VMID, and a guest may be on any node.
- */
-export function mayDependOn(later: Arrival, earlier: Arrival): boolean {
-  // Check for overlapping subjects (what each command changes and uses, such as `guest:100`). Wildcards only apply to
-  // the same user's commands.
-  const isSameUser = later.identity === earlier.identity
-  const relevant = (subjects: Subjects): Subjects => (isSameUser ? subjects : withoutWildcards(subjects))
-  if (matchDependencies(relevant(later.subjects))(relevant(earlier.subjects))) return true
+/** Returns the earlier lines that `later` must wait for, or may turn out to depend on. */
+export function selectRelatedLines(later: Arrival, earlierLines: readonly Arrival[]): Arrival[] {
+  const mustWaitFor = mustWait(later.subjects)
+  return earlierLines.filter((earlier) => {
+    const isSamePerson = earlier.identity === later.identity
+    return mustWaitFor({ subjects: earlier.subjects, isSamePerson }) || mayBeRelated(later, earlier)
+  })
+}
 
+/**
+ * Returns whether two lines may be related although they have no subject in common. This doesn't query the cluster, so
+ * it has to be conservative: a name may refer to any VMID, and a guest may be on any node.
+ */
+function mayBeRelated(later: Arrival, earlier: Arrival): boolean {
   const changesUnnamedGuests = ({ subjects }: Arrival): boolean =>
     changesSelection(subjects) || subjects.changes.includes('ha')
   const mayAffectGuestsOf = (selecting: Arrival, other: Arrival): boolean =>
     changesUnnamedGuests(selecting) && (other.guests.length > 0 || changesUnnamedGuests(other))
   const changesByVmid = later.guests.some((guest) => isVmid(guest) && later.subjects.changes.includes(`guest:${guest}`))
-  // Otherwise, assume a dependency in these cases:
+  // Assume a dependency in these cases:
   // - Either command changes guests without naming them (by node, tag, pool or through HA), and the other involves
   //   guests.
   // - One uses a guest name and the other a VMID, which may be the same guest.

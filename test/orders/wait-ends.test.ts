@@ -140,10 +140,10 @@ describe('a line that waits for a job', () => {
 })
 
 test.each<[Partial<Command>, string]>([
-  [{ waitsFor: { allBut: ['toy change'] } }, 'confirm'],
-  [{ waitsFor: { allBut: ['toy drill'] } }, 'wait'],
-  [{ waitsFor: { only: ['toy change'] } }, 'wait'],
-  [{ waitsFor: { only: ['toy drill'] } }, 'confirm'],
+  [{ waitsForCommands: { allBut: ['toy change'] } }, 'confirm'],
+  [{ waitsForCommands: { allBut: ['toy drill'] } }, 'wait'],
+  [{ waitsForCommands: { only: ['toy change'] } }, 'wait'],
+  [{ waitsForCommands: { only: ['toy drill'] } }, 'confirm'],
 ])('beside a job of toy change, a command with %j becomes: %s', async (rule, status) => {
   const { type, statusOf, changeCommand } = waitingToy()
   changeCommand('toy risk', rule)

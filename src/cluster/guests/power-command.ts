@@ -105,7 +105,7 @@ type WithKnownPlaceholders<En> = {
 interface PowerCommand {
   action: PowerAction
   risk: Risk
-  waitsFor?: NonNullable<Command['waitsFor']>
+  waitsForCommands?: NonNullable<Command['waitsForCommands']>
   /** The `guest-bulk` worker. Set it if the command also accepts a tag, node or pool instead of a single guest. */
   bulk?: DeclaredWorker & Parameters<typeof planBulkJob>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }

@@ -53,7 +53,7 @@ type Values = Readonly<Record<string, string>>
 export function listLineSubjects(command: Command, values: Values): Subjects {
   const changingArgument = findChangingArgument(command.args)
   const isRead = command.risk === 'reads' || (changingArgument !== undefined && !(changingArgument in values))
-  const hasNoSubjects = isRead || command.scope !== 'cluster' || command.waitsFor?.only?.length === 0
+  const hasNoSubjects = isRead || command.scope !== 'cluster' || command.waitsForCommands?.only?.length === 0
   if (hasNoSubjects) return { changes: [], uses: [] }
 
   const givenNames = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))
@@ -202,12 +202,7 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
   return { changes, uses: uses.filter((subject) => subject !== everything) }
 }
 
-/**
- * Removes wildcard subjects, except for `everything` in `uses`.
- *
- * Wildcards only apply between commands from the same user. `vm create web1` waits for that user's `storage add`, since
- * they may want to use the new storage, but it doesn't wait for a colleague's.
- */
+/** Removes wildcard subjects, except for `everything` in `uses`. */
 export const withoutWildcards = ({ changes, uses }: Subjects): Subjects => ({
   changes: changes.filter((subject) => !subject.endsWith('*')),
   uses: uses.filter((subject) => !subject.endsWith(':*')),

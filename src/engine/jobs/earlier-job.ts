@@ -11,10 +11,10 @@
  *
  * A job that is held back releases its locks, so jobs can't deadlock.
  */
-import type { Command } from '../../core/command.ts'
 import { describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { mustWait } from '../../core/work/must-wait.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
-import { listJobSubjects, matchDependencies, reservesNodes, withoutWildcards } from '../../core/work/subjects.ts'
+import { listJobSubjects, reservesNodes, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listJobLocks } from './locks.ts'
 import { type JobRecord, readyAtOf } from './runs.ts'
@@ -43,12 +43,14 @@ export async function findEarlierJob(
   const { command } = entry
   const locks = listJobLocks(record, catalogue)
   const subjects = withoutWildcards(listJobSubjects(record, command, locks))
-  const dependsOn = matchDependencies(subjects)
+  // The plans have been made, so a wildcard no longer matches anything, even among one person's jobs.
+  const mustWaitFor = mustWait(subjects, command)
 
   // First narrow the search by all of each job's subjects. The loop below then checks those that the job still holds.
   const candidates = await work.listUnfinished(
     record.cluster,
-    (other) => mayWaitFor(other, record, command) && dependsOn(withoutWildcards(other.subjects)),
+    (other) =>
+      other.id !== record.id && mustWaitFor({ path: other.path, subjects: other.subjects, isSamePerson: false }),
   )
 
   // Use the time at which this job became ready to run, not when its command was typed. Otherwise a retried or
@@ -64,22 +66,13 @@ export async function findEarlierJob(
     const heldLock = job.guestProgress && locks.find((lock) => held.changes.includes(lock))
     if (heldLock !== undefined) return { lock: `${record.cluster}:${heldLock}`, holder: job.id }
 
-    if (blocksOnSharedSubjects(job, record) && dependsOn(withoutWildcards(held))) {
+    if (blocksOnSharedSubjects(job, record) && mustWaitFor({ subjects: held, isSamePerson: false })) {
       // Pick one subject to show on the card as the reason for waiting.
       const subject = subjects.changes.find((changed) => held.uses.includes(changed)) ?? held.changes[0]
       return { lock: `${record.cluster}:${subject}`, holder: job.id }
     }
   }
   return undefined
-}
-
-/** Returns whether `other` is the kind of job that `record` waits for if the two have a subject in common. */
-function mayWaitFor(other: OwnOrder, record: JobRecord, command: Command): boolean {
-  if (other.id === record.id) return false
-
-  // A command waits for all others, unless its `waitsFor` limits that. `vm stop` doesn't wait for `vm shutdown`.
-  const { only, allBut } = command.waitsFor ?? {}
-  return only?.includes(other.path) ?? !allBut?.includes(other.path)
 }
 
 /** Returns whether a common subject is enough for `other` to hold `record` back, even without a common lock. */

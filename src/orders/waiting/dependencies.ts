@@ -11,11 +11,11 @@
  *   may be precautions such as a snapshot
  */
 
-import type { Command } from '../../core/command.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { describeLaterWork, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { mayWaitForCommand, mustWait } from '../../core/work/must-wait.ts'
 import { indexByCard, isAhead } from '../../core/work/queue-place.ts'
 import { resolveSubjects } from '../../core/work/resolve-subjects.ts'
 import {
@@ -25,7 +25,6 @@ import {
   listLineSubjects,
   listNames,
   listReservedSubjects,
-  matchDependencies,
   members,
   nextVmid,
   type Subjects,
@@ -202,15 +201,6 @@ function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, service
 }
 
 /**
- * Returns whether the command's `waitsFor` allows it to wait for this work. `allBut` doesn't apply to an order that is
- * ahead in the queue, so a forced stop overrules a shutdown job but still waits for a shutdown that is itself waiting.
- */
-function mayWaitFor({ waitsFor }: Command, { path, stage }: EarlierWork): boolean {
-  if (waitsFor?.only) return waitsFor.only.includes(path)
-  return stage === 'ahead' || !waitsFor?.allBut.includes(path)
-}
-
-/**
  * Returns a predicate that checks whether an item of `earlier`, or a part of one, conflicts with the order over a guest,
  * node, storage or other subject. Reads the cluster only if the comparison needs it.
  */
@@ -220,9 +210,9 @@ export async function matchRelatedWork(
   services: DispatchServices,
 ): Promise<WorkMatcher> {
   const command = services.catalogue.commandAt(order.path)
-  const isFromRequester = ({ requester }: EarlierWork): boolean =>
-    services.access.samePerson(requester, order.requester)
-  const awaitable = earlier.filter((work) => mayWaitFor(command, work))
+  const awaitable = earlier.filter(({ path, stage }) =>
+    mayWaitForCommand(command, { path, isAheadInQueue: stage === 'ahead' }),
+  )
   if (awaitable.length === 0) return () => false
 
   // Resolve the order's subjects against the cluster where needed, for example so that a guest's name matches its VMID.
@@ -230,7 +220,7 @@ export async function matchRelatedWork(
   const namesGuests = listGuestReferences(command, order.values).length > 0 || changesSelection(typedSubjects)
   const isMembershipChanging = awaitable.some(({ subjects }) => subjects.changes.includes(members))
   const needsCluster =
-    command.waitsFor?.only === undefined &&
+    command.waitsForCommands?.only === undefined &&
     (namesGuests || isMembershipChanging || typedSubjects.changes.includes('ha'))
   const resources = needsCluster ? await readVisibleResources(order, services) : undefined
   const resolve = (subjects: Subjects): Subjects => (resources ? resolveSubjects(subjects, resources) : subjects)
@@ -239,17 +229,15 @@ export async function matchRelatedWork(
   // If the order names a VMID that a new guest may get, add `nextVmid` so that it conflicts with guest creations.
   const upcomingVmids = resources ? await listComingGuests(order, awaitable, resources, services) : []
   const subjects = { changes: upcomingVmids.length > 0 ? [...changes, nextVmid] : changes, uses }
-  const dependsOnRequesterWork = matchDependencies(subjects)
-  const dependsOnOtherUsersWork = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
+  const mustWaitForOwnWork = mustWait(subjects, command)
+  const mustWaitForColleague = mustWait(await limitToSharedSubjects(subjects, order, resources, services), command)
 
-  return (work) => {
-    if (!mayWaitFor(command, work)) return false
-
+  return ({ path, requester, stage, subjects: workSubjects }) => {
+    const isSamePerson = services.access.samePerson(requester, order.requester)
+    const mustWaitFor = isSamePerson ? mustWaitForOwnWork : mustWaitForColleague
     // A job's subjects have already been resolved.
-    const workSubjects = work.stage === 'job' ? work.subjects : resolve(work.subjects)
-    return isFromRequester(work)
-      ? dependsOnRequesterWork(workSubjects)
-      : dependsOnOtherUsersWork(withoutWildcards(workSubjects))
+    const resolved = stage === 'job' ? workSubjects : resolve(workSubjects)
+    return mustWaitFor({ path, subjects: resolved, isSamePerson, isAheadInQueue: stage === 'ahead' })
   }
 }
 
@@ -265,7 +253,7 @@ async function limitToSharedSubjects(
 ): Promise<Subjects> {
   // A scheduled order doesn't wait for other users, because it is planned again when it is due.
   if (order.dueAtMs !== undefined) return { changes: [], uses: [] }
-  if ((await readPoolLimit(order, services)) === undefined) return withoutWildcards(subjects)
+  if ((await readPoolLimit(order, services)) === undefined) return subjects
 
   const visible = resources?.guests.map(({ vmid }) => `guest:${vmid}`) ?? []
   return { changes: subjects.changes.filter((subject) => visible.includes(subject)), uses: [] }

@@ -103,7 +103,7 @@ async function listSuspiciousNames(
   const subjects = listOrderSubjects(order, services)
   const upcomingChanges = earlier.flatMap((work) => work.subjects.changes)
   // Give up if earlier work may change anything at all, or if the command only waits for certain commands.
-  const isDecidable = !upcomingChanges.includes(everything) && command.waitsFor?.only === undefined
+  const isDecidable = !upcomingChanges.includes(everything) && command.waitsForCommands?.only === undefined
   const resources = isDecidable ? await readVisibleResources(order, services) : undefined
   if (!resources) return []
 

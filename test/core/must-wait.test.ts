@@ -1,0 +1,38 @@
+/** Tests the one rule that decides whether later work waits for earlier work. */
+import { expect, test } from 'vitest'
+import { mustWait } from '../../src/core/work/must-wait.ts'
+
+const changesGuest = { changes: ['guest:100'], uses: [] }
+const usesGuest = { changes: [], uses: ['guest:100'] }
+
+test.for([
+  ['a change', 'a change', true, changesGuest, changesGuest],
+  ['a change', 'a use', true, changesGuest, usesGuest],
+  ['a use', 'a change', true, usesGuest, changesGuest],
+  ['a use', 'a use', false, usesGuest, usesGuest],
+] as const)(
+  "%s of a guest waits for a colleague's earlier work that is %s of it: %s",
+  ([, , waits, later, subjects]) => {
+    expect(mustWait(later)({ subjects, isSamePerson: false })).toBe(waits)
+  },
+)
+
+test.for([true, false])('a wildcard on either side matches only if both are by the same person: %s', (isSamePerson) => {
+  const addsStorage = { changes: ['storage:nas'], uses: [] }
+  const usesAnyStorage = { changes: [], uses: ['storage:*'] }
+
+  expect(mustWait(usesAnyStorage)({ subjects: addsStorage, isSamePerson })).toBe(isSamePerson)
+  expect(mustWait(addsStorage)({ subjects: usesAnyStorage, isSamePerson })).toBe(isSamePerson)
+})
+
+test.for([
+  [{ allBut: ['vm shutdown'] }, false, false],
+  [{ allBut: ['vm shutdown'] }, true, true],
+  [{ allBut: ['vm reboot'] }, false, true],
+  [{ only: ['vm shutdown'] }, false, true],
+  [{ only: ['vm reboot'] }, true, false],
+] as const)('with %j, beside a shutdown that is itself waiting: %s, a command waits: %s', (row) => {
+  const [waitsForCommands, isAheadInQueue, waits] = row
+  const shutdown = { path: 'vm shutdown', subjects: changesGuest, isSamePerson: true, isAheadInQueue }
+  expect(mustWait(changesGuest, { waitsForCommands })(shutdown)).toBe(waits)
+})
