@@ -4,7 +4,7 @@
  *
  * 1. When a line arrives, to the lines that are still being planned, by the names as typed (dialog/turns.ts).
  * 2. Before it is planned, to jobs and pending orders, with names looked up (orders/waiting/dependencies.ts).
- * 3. Before its job starts, to other jobs, by what the plans chose (engine/jobs/earlier-job.ts).
+ * 3. Before its job starts, to other jobs, by what the plans chose (engine/jobs/locking/earlier-job.ts).
  */
 import type { Command } from '../command.ts'
 import { matchDependencies, type Subjects, withoutWildcards } from './subjects.ts'

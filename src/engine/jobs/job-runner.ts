@@ -23,13 +23,12 @@ import type { Redis } from '../store/redis.ts'
 import type { AuditedJobEnds } from './audited-job-ends.ts'
 import { wholeJob } from './cancellation.ts'
 import { checkStart } from './check-start.ts'
-import { findEarlierJob } from './earlier-job.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
-import { acquireLocks } from './locking/acquire-locks.ts'
-import { isGuestLock, RunLocks } from './locking/run-locks.ts'
+import type { Blocker } from './locking/acquire-locks.ts'
+import { RunLocks } from './locking/run-locks.ts'
 import type { Locks } from './locks.ts'
 import { cancelIfOverruled, stopOverruledTasks } from './overrule.ts'
 import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
@@ -232,42 +231,15 @@ export class JobRunner {
       return { type: 'needs-root' }
     }
 
-    // `acquireLocks` returns the lock that another job is blocking, or nothing if this job now has them all.
-    const blocker = await acquireLocks(locks.needed, record, { ...this.#options, runs: ports.runs })
-    if (blocker) {
-      if (await this.#mayDeadlock(run, blocker)) await jobs.releaseLocks(record)
-      return this.#handleBlocked(run, blocker)
-    }
-
-    // Let a colleague's earlier job on the same node or guest go first, unless this job has already begun its work.
-    const earlierJob = hasBegun ? undefined : await findEarlierJob(record, this.#options)
-    if (!earlierJob) return { type: 'locks-acquired' }
-
-    // Release our locks while we wait. The earlier job may need one of them, which would be a deadlock.
-    await jobs.releaseLocks(record)
-    return this.#handleBlocked(run, earlierJob)
-  }
-
-  /**
-   * Returns whether the job could deadlock with the lock's holder if it kept its guest locks while waiting.
-   *
-   * For example, a node drain holds the HA lock while it locks one guest after another. If a job held a guest lock
-   * while waiting for the HA lock, each would wait for the other.
-   */
-  async #mayDeadlock(run: Run, blocker: { lock: string; holder: string }): Promise<boolean> {
-    const needsGuests = [...run.scope.locks.needed].some(isGuestLock)
-    if (!needsGuests || isGuestLock(blocker.lock)) return false
-
-    // `guestProgress` is set if the holder is working through a list of guests, as a drain does.
-    const { guestProgress } = await this.#options.ports.runs.summary(blocker.holder)
-    return guestProgress !== undefined
+    const blocker = await locks.acquireAll({ hasBegun })
+    return blocker ? this.#handleBlocked(run, blocker) : { type: 'locks-acquired' }
   }
 
   /**
    * Decides what happens to a job that is blocked by another job. It normally waits, but runs without its locks if it
    * must undo its change, or if it was cancelled after sending a change.
    */
-  async #handleBlocked(run: Run, blocker: { lock: string; holder: string }): Promise<JobEvent> {
+  async #handleBlocked(run: Run, blocker: Blocker): Promise<JobEvent> {
     if (await run.mustRestore()) {
       // Run the job so that it can restore immediately. For example, a drill's locks may have expired while no worker
       // process was running, and the node that it powered off can't wait.

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { describeLaterWork } from '../../../src/core/work/held-guests.ts'
 import type { OwnJob, OwnWork, WorkFilter } from '../../../src/core/work/own-work.ts'
-import { findEarlierJob } from '../../../src/engine/jobs/earlier-job.ts'
+import { findEarlierJob } from '../../../src/engine/jobs/locking/earlier-job.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 
 const catalogue = await loadCatalogue()

@@ -5,6 +5,7 @@
  * again shortly. A holder can also share its locks with certain kinds of job. For example, `node reboot` lets some jobs
  * run while its node is down.
  */
+import type { OwnWork } from '../../../core/work/own-work.ts'
 import type { Catalogue } from '../../../syntax/catalogue.ts'
 import type { JobService } from '../job-service.ts'
 import type { Locks } from '../locks.ts'
@@ -16,6 +17,15 @@ export interface LockDependencies {
   jobs: JobService
   locks: Locks
   runs: Runs
+  work?: OwnWork
+}
+
+/** Another job that is in a job's way. */
+export interface Blocker {
+  /** What the two jobs conflict over, such as `main:guest:100`. */
+  lock: string
+  /** The other job's ID. */
+  holder: string
 }
 
 /**
@@ -26,7 +36,7 @@ export async function acquireLocks(
   sortedLocks: Iterable<string>,
   record: JobRecord,
   dependencies: LockDependencies,
-): Promise<{ lock: string; holder: string } | undefined> {
+): Promise<Blocker | undefined> {
   // All jobs acquire their locks in alphabetical order, so that two jobs can't deadlock.
   for (const lock of sortedLocks) {
     const holder = await acquireLock(lock, record, dependencies)

@@ -11,23 +11,13 @@
  *
  * A job that is held back releases its locks, so jobs can't deadlock.
  */
-import { describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
-import { mustWait } from '../../core/work/must-wait.ts'
-import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
-import { listJobSubjects, reservesNodes, withoutWildcards } from '../../core/work/subjects.ts'
-import type { Catalogue } from '../../syntax/catalogue.ts'
-import { listJobLocks } from './locks.ts'
-import { type JobRecord, readyAtOf } from './runs.ts'
-
-interface Dependencies {
-  catalogue: Catalogue
-  work?: OwnWork
-}
-
-interface Blocker {
-  lock: string
-  holder: string
-}
+import { describeLaterWork, listHeldSubjects } from '../../../core/work/held-guests.ts'
+import { mustWait } from '../../../core/work/must-wait.ts'
+import type { OwnJob, OwnOrder } from '../../../core/work/own-work.ts'
+import { listJobSubjects, reservesNodes, withoutWildcards } from '../../../core/work/subjects.ts'
+import { listJobLocks } from '../locks.ts'
+import { type JobRecord, readyAtOf } from '../runs.ts'
+import type { Blocker, LockDependencies } from './acquire-locks.ts'
 
 /**
  * Returns the earlier job that this job must wait for, or `undefined` if there is none. The result has the same form as
@@ -35,7 +25,7 @@ interface Blocker {
  */
 export async function findEarlierJob(
   record: JobRecord,
-  { catalogue, work }: Dependencies,
+  { catalogue, work }: Pick<LockDependencies, 'catalogue' | 'work'>,
 ): Promise<Blocker | undefined> {
   const entry = catalogue.get(record.path)
   if (!entry || !work) return undefined
@@ -86,7 +76,7 @@ function blocksOnSharedSubjects(other: OwnOrder, record: JobRecord): boolean {
 }
 
 /**
- * Returns whether the other job takes precedence over `record`, because it has already started or was queued earlier.
+ * Returns whether the other job goes before `record`, because it has already started or was queued earlier.
  */
 function goesFirst({ id, state, createdAt }: OwnJob, record: JobRecord): boolean {
   if (state === 'running' || state === 'retrying') return true
