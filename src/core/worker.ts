@@ -185,6 +185,22 @@ export interface Interruption {
   effect: 'stops' | 'restarts' | 'expires' | 'erases'
 }
 
+/** A job that needs a lock which another job holds. */
+export interface LaterJob {
+  /** The name of its worker, such as `node-wake`. */
+  worker: string
+  payload: unknown
+}
+
+/**
+ * What the holder of a lock allows a later job:
+ *
+ * - `wait`: nothing, so the later job waits for the lock.
+ * - `share`: to run at the same time.
+ * - `overrule`: to end the holder's work, as a forced stop ends a shutdown. See engine/jobs/overrule.ts.
+ */
+export type Yielding = 'wait' | 'share' | 'overrule'
+
 /** The definition of one kind of job. `S` is the schema of its payload, and `E` is its English texts. */
 export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings = WorkerStrings> {
   payload: S
@@ -224,13 +240,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   startsOnlyWhatRan?: true
   /** Returns the names of the resources that the job needs exclusive access to, such as `guest:100` or `cluster`. */
   locks(payload: z.output<S>): string[]
-  /**
-   * Returns the job's lock priority. A job that `overrules`, such as a forced stop, doesn't wait for a lock held by a
-   * job that `yields`, such as a shutdown.
-   */
-  precedence?(payload: z.output<S>): 'overrules' | 'yields' | undefined
-  /** Returns the workers whose jobs may run while this job holds their locks, given the steps stored so far. */
-  sharesLocksWith?(results: StoredSteps<keyof E['steps'] & string>): readonly string[]
+  /** Decides what happens to a later job that needs one of this job's locks. By default, it waits. */
+  yieldsTo?(later: LaterJob, payload: z.output<S>, readSteps: () => Promise<StoredSteps>): Promise<Yielding>
   text: Bilingual<E>
   /** Runs the job. Its outcome must rest on `step.verify`, so that no job ends green without reading its result back. */
   run(context: RunContext<z.output<S>, E>): Promise<Verified<OutcomeWith<Placeholders<E['done']>>>>

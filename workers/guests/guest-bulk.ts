@@ -57,10 +57,10 @@ export default defineWorker({
   permissions: [readPermissions.guests],
   parts: listParts,
   locks: ({ guests }) => guests.flatMap(listGuestLocks),
-  // Use the lock priority of the first part, since all parts run the same action.
-  precedence(payload) {
+  // Let the first part decide, since all parts run the same action.
+  async yieldsTo(later, payload, readSteps) {
     const { worker, payload: partPayload } = listParts({ ...payload, guests: payload.guests.slice(0, 1) })[0]!
-    return worker.precedence?.(partPayload)
+    return worker.yieldsTo?.(later, partPayload, readSteps) ?? 'wait'
   },
   text,
   steps: ['each'],

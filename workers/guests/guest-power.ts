@@ -26,12 +26,13 @@ import {
   readCondition,
   warnOfCondition,
 } from '../../src/cluster/guests/read-condition.ts'
+import { BulkPayload } from '../../src/cluster/guests/selection.ts'
 import { describeFailingMove } from '../../src/cluster/guests/stranded/move-retries.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { isHaMoving, mayHaStart } from '../../src/core/evidence/ha-protection.ts'
 import type { TaskEnd, Verified } from '../../src/core/step-runner.ts'
-import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
+import { defineWorker, type LaterJob, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import type { Guest, GuestRef } from '../../src/proxmox/port.ts'
 import { text } from './guest-power.text.ts'
 
@@ -68,6 +69,14 @@ const GuestPowerPayload = GuestId.extend({
   maySkip: z.boolean().optional(),
 })
 
+/** Returns whether the job stops one or many guests by force. */
+function isForcedStop({ worker, payload }: LaterJob): boolean {
+  if (worker === 'guest-power') return GuestPowerPayload.safeParse(payload).data?.action === 'stop'
+
+  const bulk = worker === 'guest-bulk' ? BulkPayload.safeParse(payload).data : undefined
+  return bulk?.worker === 'guest-power' && bulk.options.action === 'stop'
+}
+
 type Context = RunContext<z.output<typeof GuestPowerPayload>, typeof text.en>
 type PowerOutcome = OutcomeWith<'guest' | 'now'>
 
@@ -89,10 +98,7 @@ export default defineWorker({
   },
   locks: listGuestLocks,
   // A forced stop doesn't wait for the guest's lock if a shutdown or reboot is holding it.
-  precedence({ action }) {
-    if (action === 'stop') return 'overrules'
-    return isGracefulAction(action) ? 'yields' : undefined
-  },
+  yieldsTo: async (later, { action }) => (isGracefulAction(action) && isForcedStop(later) ? 'overrule' : 'wait'),
   text,
   steps: ['find', 'act', 'check'],
   async run(context) {

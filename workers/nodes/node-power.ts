@@ -26,12 +26,12 @@ import { requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
 import {
   describePresence,
   hasBootedSince,
-  listWorkersForAbsentNode,
   mayHaveArrived,
   mayHaveSentCommand,
   type PowerCommand,
   type PowerCommandCheck,
   sendPowerCommand,
+  yieldWhileNodeIsDown,
 } from '../../src/cluster/hosts/node-presence.ts'
 import { lacksApi, type NodeState, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
@@ -97,7 +97,7 @@ export default defineWorker({
   startsOnlyWhatRan: true,
   locks: ({ node }) => ['ha', `node:${node}`],
   // While we wait for the node to return, users must still be able to run `node wake` and change the HA configuration.
-  sharesLocksWith: listWorkersForAbsentNode,
+  yieldsTo: yieldWhileNodeIsDown,
   text,
   steps: ['tasks', 'predict', 'noout', 'replicate', 'act', 'down', 'release', 'recovered', 'back', 'redundancy'],
   async run(context) {

@@ -12,7 +12,7 @@
  */
 import { listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/hosts/node-presence.ts'
+import { describePresence, findOpenCommand, yieldWhileNodeIsDown } from '../../src/cluster/hosts/node-presence.ts'
 import { terminalPermission } from '../../src/cluster/hosts/packages/install-packages.ts'
 import { cleanUpAfterStop } from '../../src/cluster/nodes/guard/replica-sync.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
@@ -48,7 +48,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
   interruptible: true,
   startsOnlyWhatRan: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
-  sharesLocksWith: listWorkersForAbsentNode,
+  yieldsTo: yieldWhileNodeIsDown,
   text: updateTexts,
   steps: ['refresh', 'check', 'drained', 'time', 'install', 'kernel', 'healthy', 'start', 'stop', 'return', 'verify'],
   async run(context) {

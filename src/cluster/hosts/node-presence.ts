@@ -18,7 +18,7 @@ import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { observe } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { defineStep, type StoredSteps } from '../../core/steps.ts'
-import type { RunContext } from '../../core/worker.ts'
+import type { LaterJob, RunContext, Yielding } from '../../core/worker.ts'
 import { readNodeState } from './node-state.ts'
 
 export interface PowerCommand {
@@ -93,12 +93,18 @@ export function findOpenCommand(results: StoredSteps): PowerCommand | undefined 
 }
 
 /**
- * Implements `sharesLocksWith` for workers that reboot nodes: returns the workers that may run while the job waits for
- * a node to return. Users must still be able to power the node on, and to remove its frozen guests from HA.
+ * Implements `yieldsTo` for workers that reboot nodes. While the job waits for a node to return, users must still be able
+ * to power the node on, and to remove its frozen guests from HA.
  */
-export function listWorkersForAbsentNode(results: StoredSteps): string[] {
-  const isWaiting = results.listJobs().some((job) => job.has('down') && !job.has('back'))
-  return isWaiting ? ['ha-config', 'node-wake'] : []
+export async function yieldWhileNodeIsDown(
+  later: LaterJob,
+  _payload: unknown,
+  readSteps: () => Promise<StoredSteps>,
+): Promise<Yielding> {
+  if (later.worker !== 'ha-config' && later.worker !== 'node-wake') return 'wait'
+
+  const isNodeDown = (await readSteps()).listJobs().some((job) => job.has('down') && !job.has('back'))
+  return isNodeDown ? 'share' : 'wait'
 }
 
 /**

@@ -1,8 +1,9 @@
 /**
- * Lets a forced stop overrule the shutdown or reboot job that holds its guest's lock, instead of waiting for it.
+ * Decides what a job does about the holder of a lock that it needs. It waits, unless the holder's `yieldsTo` shares the
+ * lock or lets the job overrule it, as a shutdown or reboot does for a forced stop.
  *
- * Normally we cancel that job on behalf of the user who requested the stop, which stops its task and frees the lock on
- * every Proxmox version. In two cases the job keeps running, and the stop runs alongside it:
+ * Normally we cancel an overruled job on behalf of the user who requested the stop, which stops its task and frees the
+ * lock on every Proxmox version. In two cases the job keeps running, and the stop runs alongside it:
  *
  * - The job also shuts down other guests. We then stop only its tasks for the guests that the forced stop targets.
  * - The job has handed its request to HA. A stop replaces a request that HA hasn't picked up yet, but there is no way
@@ -20,29 +21,28 @@ import { listJobLocks } from './locks.ts'
 import type { Run } from './run.ts'
 import type { JobRecord, Runs } from './runs.ts'
 
-/** Returns `overrules` for a job such as a forced stop, `yields` for one such as a shutdown, or else `undefined`. */
-function findPrecedence({ worker: name, payload }: JobRecord, catalogue: Catalogue): string | undefined {
-  const worker = catalogue.worker(name)
-  return worker?.precedence && worker.payload.safeParse(payload).success ? worker.precedence(payload) : undefined
-}
-
 /** Returns whether the task asks HA to stop a guest. The sixth field of a UPID is the task type. */
 const isHaRequest = (upid: string): boolean => upid.split(':')[5] === 'hastop'
 
-/** Decides whether a job should wait for, cancel or run alongside the job that holds a lock it needs. */
+/**
+ * Decides whether a job should wait for the job that holds a lock it needs, share the lock, cancel that job, or stop only
+ * that job's tasks and run alongside it.
+ */
 export async function judgeHolder(
   record: JobRecord,
   holderId: string,
   { catalogue, runs }: { catalogue: Catalogue; runs: Runs },
-): Promise<'wait' | 'cancel' | 'run-beside'> {
-  if (findPrecedence(record, catalogue) !== 'overrules') return 'wait'
-
+): Promise<'wait' | 'share' | 'cancel' | 'stop-tasks'> {
   const { record: holder, cancelledBy } = await runs.summary(holderId)
-  if (!holder || findPrecedence(holder, catalogue) !== 'yields') return 'wait'
+  const worker = holder && catalogue.worker(holder.worker)
+  if (!holder || !worker?.yieldsTo || !worker.payload.safeParse(holder.payload).success) return 'wait'
+
+  const yielding = await worker.yieldsTo(record, holder.payload, () => runs.results(holderId))
+  if (yielding !== 'overrule') return yielding
 
   const neededLocks = new Set(listJobLocks(record, catalogue))
   const hasOtherGuests = listJobLocks(holder, catalogue).some((lock) => !neededLocks.has(lock))
-  if (hasOtherGuests || (await runs.upids(holderId)).some(isHaRequest)) return 'run-beside'
+  if (hasOtherGuests || (await runs.upids(holderId)).some(isHaRequest)) return 'stop-tasks'
   return cancelledBy === undefined ? 'cancel' : 'wait'
 }
 
@@ -63,8 +63,6 @@ export async function cancelIfOverruled(record: JobRecord, holderId: string, opt
  */
 export async function stopOverruledTasks(run: Run, { catalogue, jobs, locks, ports }: JobRunnerOptions): Promise<void> {
   const { record } = run
-  if (findPrecedence(record, catalogue) !== 'overrules') return
-
   const lockNames = jobs.lockNames(record)
   // The seventh field of a guest task's UPID is the VMID.
   const isForTargetGuest = (upid: string): boolean =>
@@ -72,7 +70,7 @@ export async function stopOverruledTasks(run: Run, { catalogue, jobs, locks, por
 
   for (const holderId of new Set(await Promise.all(lockNames.map((name) => locks.holderOf(name))))) {
     if (holderId === undefined || holderId === record.id) continue
-    if ((await judgeHolder(record, holderId, { catalogue, runs: ports.runs })) !== 'run-beside') continue
+    if ((await judgeHolder(record, holderId, { catalogue, runs: ports.runs })) !== 'stop-tasks') continue
 
     for (const upid of (await ports.runs.upids(holderId)).filter(isForTargetGuest)) {
       if (isHaRequest(upid)) run.card.note = ports.strings[record.language].common.haFinishesShutdown

@@ -15,11 +15,11 @@ beforeAll(async () => {
 afterAll(() => testRedis.close())
 
 const minuteMs = 60_000
-const guestsPayload = z.object({ vmids: z.array(z.int()), precedence: z.enum(['overrules', 'yields']).optional() })
+const guestsPayload = z.object({ vmids: z.array(z.int()), action: z.enum(['stop', 'shutdown']).optional() })
 type Guests = z.infer<typeof guestsPayload>
 
-const forcedStop: Guests = { vmids: [100], precedence: 'overrules' }
-const shutdown: Guests = { vmids: [100], precedence: 'yields' }
+const forcedStop: Guests = { vmids: [100], action: 'stop' }
+const shutdown: Guests = { vmids: [100], action: 'shutdown' }
 const otherChange: Guests = { vmids: [100] }
 
 /** Returns an installation in which the job `jobId` keeps running until the test ends, and other jobs end at once. */
@@ -28,7 +28,8 @@ function withHolder(hooks: Partial<Worker> = {}) {
   const site = scriptedJob(testRedis, async ({ job }) => job.id === jobId && middle.pass(), {
     payload: guestsPayload,
     locks: (payload) => (payload as Guests).vmids.map((vmid) => `guest:${vmid}`),
-    precedence: (payload) => (payload as Guests).precedence,
+    yieldsTo: async (later, payload) =>
+      (payload as Guests).action === 'shutdown' && (later.payload as Guests).action === 'stop' ? 'overrule' : 'wait',
     ...hooks,
   })
   site.cluster.endsAtOnce = false
@@ -85,11 +86,16 @@ describe('a job whose guest is locked', () => {
   })
 
   test("runs only if the holder's finished steps let its kind of job in", async () => {
-    const site = withHolder({ sharesLocksWith: (steps) => (steps.has('look') ? ['scripted'] : []) })
+    const site = withHolder({
+      yieldsTo: async ({ worker }, _, readSteps) =>
+        worker === 'scripted' && (await readSteps()).has('look') ? 'share' : 'wait',
+    })
     await site.leaveBehind('step:look', { result: true })
+    await site.leaveBehind('upid:act', site.cluster.begin('qmshutdown', '100', 'pve1').upid)
     await site.startHolder(otherChange)
 
     expect(await site.ended(await site.queue({ id: 'j-2', payload: otherChange }))).toMatchObject({ state: 'ok' })
+    expect(site.cluster.writes).toEqual([])
     await site.queue({ id: 'j-3', worker: 'start', payload: { vmid: 100 } })
     await site.waitForCardText('j-3', `waiting for job ${jobId}`)
   })

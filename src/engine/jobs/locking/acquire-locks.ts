@@ -40,7 +40,7 @@ export async function acquireLocks(
   // All jobs acquire their locks in alphabetical order, so that two jobs can't deadlock.
   for (const lock of sortedLocks) {
     const holder = await acquireLock(lock, record, dependencies)
-    if (holder === undefined || (await sharesLocks(holder, record, dependencies))) continue
+    if (holder === undefined || (await mayRunBeside(holder, record, dependencies))) continue
 
     // The holder is shown to users, but locks aren't signed. So report `?` unless it is the ID of a real job.
     return { lock, holder: (await dependencies.runs.record(holder)) ? holder : '?' }
@@ -55,19 +55,13 @@ export async function acquireLocks(
 export async function keepLock(lock: string, record: JobRecord, dependencies: LockDependencies): Promise<boolean> {
   if (await dependencies.locks.extend(lock, record.id)) return true
   const holder = await dependencies.locks.holderOf(lock)
-  return holder !== undefined && sharesLocks(holder, record, dependencies)
+  return holder !== undefined && mayRunBeside(holder, record, dependencies)
 }
 
 /** Returns whether the job that holds a lock allows the job in `record` to run at the same time. */
-async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs }: LockDependencies): Promise<boolean> {
-  // A forced stop may run alongside the shutdown that it overrules.
-  if ((await judgeHolder(record, holder, { catalogue, runs })) === 'run-beside') return true
-
-  const holderRecord = await runs.record(holder)
-  // Otherwise, the holder's worker decides from the results of its steps so far which kinds of job may run.
-  const listAllowedWorkers = holderRecord && catalogue.worker(holderRecord.worker)?.sharesLocksWith
-  if (!listAllowedWorkers) return false
-  return listAllowedWorkers(await runs.results(holder)).includes(record.worker)
+async function mayRunBeside(holder: string, record: JobRecord, dependencies: LockDependencies): Promise<boolean> {
+  const verdict = await judgeHolder(record, holder, dependencies)
+  return verdict === 'share' || verdict === 'stop-tasks'
 }
 
 /** Tries to acquire one lock. Returns `undefined` on success, or the other job that holds it or is first in line. */
