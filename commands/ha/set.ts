@@ -42,8 +42,8 @@ import { examples, phrases, text } from './set.text.ts'
 export default defineCommand({
   role: 'operator',
   risk: 'changes',
-  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `waitsForCommands` makes an
-  // exception for `node reboot`, which this command doesn't wait for.
+  // Wait for earlier work on HA or on any node's guests, since the guest may move to any node. `waitsForCommands`
+  // makes an exception for `node reboot`, which this command doesn't wait for.
   subjects: { uses: ['ha', anyNode] },
   waitsForCommands: { allBut: ['node reboot'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

@@ -93,8 +93,8 @@ export function findOpenCommand(results: StoredSteps): PowerCommand | undefined 
 }
 
 /**
- * Implements `yieldsTo` for workers that reboot nodes. While the job waits for a node to return, users must still be able
- * to power the node on, and to remove its frozen guests from HA.
+ * Implements `yieldsTo` for workers that reboot nodes. While the job waits for a node to return, users must still be
+ * able to power the node on, and to remove its frozen guests from HA.
  */
 export async function yieldWhileNodeIsDown(
   later: LaterJob,

@@ -25,8 +25,8 @@ import type { JobRecord, Runs } from './runs.ts'
 const isHaRequest = (upid: string): boolean => upid.split(':')[5] === 'hastop'
 
 /**
- * Decides whether a job should wait for the job that holds a lock it needs, share the lock, cancel that job, or stop only
- * that job's tasks and run alongside it.
+ * Decides whether a job should wait for the job that holds a lock it needs, share the lock, cancel that job, or stop
+ * only that job's tasks and run alongside it.
  */
 export async function judgeHolder(
   record: JobRecord,

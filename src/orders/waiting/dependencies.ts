@@ -109,8 +109,8 @@ export async function findDependencies(order: Order, services: DispatchServices)
 }
 
 /**
- * Adds the guests for which the order waits for a job. Returns an empty list if the order doesn't conflict with what the
- * job currently holds (see core/work/held-guests.ts). A pending order is returned unchanged.
+ * Adds the guests for which the order waits for a job. Returns an empty list if the order doesn't conflict with what
+ * the job currently holds (see core/work/held-guests.ts). A pending order is returned unchanged.
  */
 function narrowToHeldGuests(outcome: OrderOutcome, later: LaterWork, isRelated: WorkMatcher): Blocker[] {
   // Don't skip a job that has no `guestProgress`. It may be a job on many guests that hasn't started yet, and the order
@@ -201,8 +201,8 @@ function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, service
 }
 
 /**
- * Returns a predicate that checks whether an item of `earlier`, or a part of one, conflicts with the order over a guest,
- * node, storage or other subject. Reads the cluster only if the comparison needs it.
+ * Returns a predicate that checks whether an item of `earlier`, or a part of one, conflicts with the order over a
+ * guest, node, storage or other subject. Reads the cluster only if the comparison needs it.
  */
 export async function matchRelatedWork(
   order: Order,

@@ -1,4 +1,4 @@
-/** Tests which later jobs the real workers let past their locks. side-by-side.test.ts tests what the engine then does. */
+/** Tests which later jobs the real workers let past their locks. side-by-side.test.ts tests the engine's part. */
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { StoredSteps } from '../../../src/core/steps.ts'

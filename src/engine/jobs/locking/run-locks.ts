@@ -10,7 +10,7 @@ import { acquireLocks, type Blocker, type LockDependencies } from './acquire-loc
 import { findEarlierJob } from './earlier-job.ts'
 
 /** Returns whether a fully qualified lock name refers to a guest: true for `main:guest:100`, false for `main:ha`. */
-const isGuestLock = (lock: string): boolean => /^[^:]+:guest:/.test(lock)
+export const isGuestLock = (lock: string): boolean => /^[^:]+:guest:/.test(lock)
 
 export class RunLocks {
   /** The fully qualified lock names, such as `main:guest:100`. The initial ones are in sorted order. */
