@@ -11,11 +11,11 @@
  *   may be precautions such as a snapshot
  */
 
-import type { Command } from '../../core/command.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
-import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { describeLaterWork, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { mayWaitForCommand, mustWait } from '../../core/work/must-wait.ts'
 import { indexByCard, isAhead } from '../../core/work/queue-place.ts'
 import { resolveSubjects } from '../../core/work/resolve-subjects.ts'
 import {
@@ -23,7 +23,8 @@ import {
   everything,
   listGuestReferences,
   listLineSubjects,
-  matchDependencies,
+  listNames,
+  listReservedSubjects,
   members,
   nextVmid,
   type Subjects,
@@ -48,9 +49,11 @@ export interface EarlierWork extends Pick<Order, 'card' | 'path' | 'requester'> 
   stage: 'job' | 'ahead' | 'overtakable'
 }
 
+type WorkMatcher = (work: EarlierWork) => boolean
+
 /** The current state of a job or order that another order has to wait for. */
 export interface Blocker extends OrderOutcome {
-  /** Set for a job that works through many guests: the guests that the order is waiting for, such as `guest:100`. */
+  /** Set for a job: what the order is waiting for, such as `guest:100`. A job on many guests releases these early. */
   heldGuests?: string[]
 }
 
@@ -91,12 +94,14 @@ export async function findDependencies(order: Order, services: DispatchServices)
   const earlier = await listEarlierWork(order, services)
   if (predecessors.length > 0) return { blockers: predecessors, overtaken: [], earlier }
 
-  const related = await selectRelated(order, earlier, services)
+  const isRelated = await matchRelatedWork(order, earlier, services)
+  const related = earlier.filter(isRelated)
   const overtaken = related.filter(({ stage }) => stage === 'overtakable')
   const aheadCards = related.filter(({ stage }) => stage !== 'overtakable').map(({ card }) => card)
   const outcomes = await readOutcomes(aheadCards.slice(-maxDependencies), services)
   const open = outcomes.filter(({ state }) => state === 'open')
-  const blockers = (await Promise.all(open.map((outcome) => narrowToHeldGuests(outcome, order, services)))).flat()
+  const later = describeLaterWork(order, services.catalogue.get(order.path)!)
+  const blockers = open.flatMap((outcome) => narrowToHeldGuests(outcome, later, isRelated))
 
   // The related work has just finished, so discard the cached cluster state, which may be from before its changes.
   if (blockers.length === 0 && outcomes.length > 0) getPlanClusters(services).withoutNames(order.cluster).memo?.forget()
@@ -104,24 +109,20 @@ export async function findDependencies(order: Order, services: DispatchServices)
 }
 
 /**
- * Narrows a job that works through many guests down to the guests that it currently holds (keeps later work away from).
- * Returns an empty list if the order doesn't conflict with what the job holds. Other work is returned unchanged.
+ * Adds the guests for which the order waits for a job. Returns an empty list if the order doesn't conflict with what
+ * the job currently holds (see core/work/held-guests.ts). A pending order is returned unchanged.
  */
-async function narrowToHeldGuests(outcome: OrderOutcome, order: Order, services: DispatchServices): Promise<Blocker[]> {
+function narrowToHeldGuests(outcome: OrderOutcome, later: LaterWork, isRelated: WorkMatcher): Blocker[] {
+  // Don't skip a job that has no `guestProgress`. It may be a job on many guests that hasn't started yet, and the order
+  // would then wait for all of them.
   const { job, pending } = outcome
-  if (!job || pending || !coversManyGuests(job)) return [outcome]
+  if (!job || pending) return [outcome]
 
-  const held = listHeldSubjects(job, describeLaterWork(order, services.catalogue.get(order.path)!))
-  // Compare the order with the job as a whole, and also with each guest separately to find out which guests it waits
-  // for.
-  const wholeJob: EarlierWork = { ...job, subjects: held, stage: 'job' }
-  const perGuestWork = held.changes.map(
-    (guest): EarlierWork => ({ ...wholeJob, subjects: { changes: [guest], uses: [] } }),
-  )
-  const related = await selectRelated(order, [wholeJob, ...perGuestWork], services)
-  if (!related.includes(wholeJob)) return []
+  const conflictsWith = (subjects: Subjects): boolean => isRelated({ ...job, subjects, stage: 'job' })
+  const held = listHeldSubjects(job, later)
+  if (!conflictsWith(held)) return []
 
-  const heldGuests = related.filter((work) => work !== wholeJob).flatMap(({ subjects }) => subjects.changes)
+  const heldGuests = held.changes.filter((subject) => conflictsWith({ changes: [subject], uses: [] }))
   return [{ ...outcome, heldGuests }]
 }
 
@@ -167,14 +168,17 @@ async function listEarlierWork(order: Order, services: DispatchServices): Promis
   return [...jobsOldestFirst, ...orders].filter(({ card }) => card !== order.card)
 }
 
-/**
- * Returns the subjects of a pending order. For an open form, returns only the named things that it would change so far,
- * because its empty fields would otherwise act as wildcards.
- */
+/** Returns the subjects with which a pending order holds later ones back. */
 function listPendingSubjects({ kind, order }: PendingOrder, services: DispatchServices): Subjects {
   const subjects = listOrderSubjects(order, services)
+  if (subjects.uses.includes(everything)) {
+    // A drill waits for all other work, but only holds back what its job will. If it names no node, any may be drilled.
+    const nodes = listNames(subjects.changes, 'node')
+    return listReservedSubjects({ nodes: nodes.length > 0 ? nodes : ['*'], vmids: [] })
+  }
   if (kind !== 'form') return subjects
 
+  // The empty fields of an open form would act as wildcards, so keep only the named things that it changes so far.
   const isNamed = (subject: string): boolean => subject.includes(':')
   return { changes: withoutWildcards(subjects).changes.filter(isNamed), uses: [] }
 }
@@ -185,9 +189,10 @@ function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, service
   if (other.cluster !== order.cluster || !catalogue.get(other.path)) return false
   if (other.explain || other.dueAtMs !== undefined) return false
 
-  // Skip orders that wait for all other work, such as drills. If they also held later orders back, unrelated orders
-  // would end up waiting for each other.
-  if (listOrderSubjects(other, services).uses.includes(everything)) return false
+  // An order that waits for all other work, such as a drill, may wait for hours. So it only keeps its place among the
+  // orders that users have answered, where a later `node shutdown` could otherwise make it unsafe.
+  const areBothAnswered = other.answeredAt !== undefined && order.answeredAt !== undefined
+  if (!areBothAnswered && listOrderSubjects(other, services).uses.includes(everything)) return false
 
   // A user who repeats a command wants to see its form or confirmation again, so don't wait for the earlier copy.
   const isRepeated = kind !== 'wait' && other.path === order.path && hash(other.values) === hash(order.values)
@@ -196,35 +201,26 @@ function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, service
 }
 
 /**
- * Returns whether the command's `waitsFor` allows it to wait for this work. `allBut` doesn't apply to an order that is
- * ahead in the queue, so a forced stop overrules a shutdown job but still waits for a shutdown that is itself waiting.
+ * Returns a predicate that checks whether an item of `earlier`, or a part of one, conflicts with the order over a
+ * guest, node, storage or other subject. Reads the cluster only if the comparison needs it.
  */
-function mayWaitFor({ waitsFor }: Command, { path, stage }: EarlierWork): boolean {
-  if (waitsFor?.only) return waitsFor.only.includes(path)
-  return stage === 'ahead' || !waitsFor?.allBut.includes(path)
-}
-
-/**
- * Returns the items of `earlier` that conflict with the order over a guest, node, storage or other subject. Wildcard
- * subjects such as `storage:*` only match the requester's own work.
- */
-export async function selectRelated(
+export async function matchRelatedWork(
   order: Order,
   earlier: readonly EarlierWork[],
   services: DispatchServices,
-): Promise<EarlierWork[]> {
+): Promise<WorkMatcher> {
   const command = services.catalogue.commandAt(order.path)
-  const isFromRequester = ({ requester }: EarlierWork): boolean =>
-    services.access.samePerson(requester, order.requester)
-  const awaitable = earlier.filter((work) => mayWaitFor(command, work))
-  if (awaitable.length === 0) return []
+  const awaitable = earlier.filter(({ path, stage }) =>
+    mayWaitForCommand(command, { path, isAheadInQueue: stage === 'ahead' }),
+  )
+  if (awaitable.length === 0) return () => false
 
   // Resolve the order's subjects against the cluster where needed, for example so that a guest's name matches its VMID.
   const typedSubjects = listOrderSubjects(order, services)
   const namesGuests = listGuestReferences(command, order.values).length > 0 || changesSelection(typedSubjects)
   const isMembershipChanging = awaitable.some(({ subjects }) => subjects.changes.includes(members))
   const needsCluster =
-    command.waitsFor?.only === undefined &&
+    command.waitsForCommands?.only === undefined &&
     (namesGuests || isMembershipChanging || typedSubjects.changes.includes('ha'))
   const resources = needsCluster ? await readVisibleResources(order, services) : undefined
   const resolve = (subjects: Subjects): Subjects => (resources ? resolveSubjects(subjects, resources) : subjects)
@@ -233,16 +229,16 @@ export async function selectRelated(
   // If the order names a VMID that a new guest may get, add `nextVmid` so that it conflicts with guest creations.
   const upcomingVmids = resources ? await listComingGuests(order, awaitable, resources, services) : []
   const subjects = { changes: upcomingVmids.length > 0 ? [...changes, nextVmid] : changes, uses }
-  const dependsOnRequesterWork = matchDependencies(subjects)
-  const dependsOnOtherUsersWork = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
+  const mustWaitForOwnWork = mustWait(subjects, command)
+  const mustWaitForColleague = mustWait(await limitToSharedSubjects(subjects, order, resources, services), command)
 
-  return awaitable.filter((work) => {
+  return ({ path, requester, stage, subjects: workSubjects }) => {
+    const isSamePerson = services.access.samePerson(requester, order.requester)
+    const mustWaitFor = isSamePerson ? mustWaitForOwnWork : mustWaitForColleague
     // A job's subjects have already been resolved.
-    const workSubjects = work.stage === 'job' ? work.subjects : resolve(work.subjects)
-    return isFromRequester(work)
-      ? dependsOnRequesterWork(workSubjects)
-      : dependsOnOtherUsersWork(withoutWildcards(workSubjects))
-  })
+    const resolved = stage === 'job' ? workSubjects : resolve(workSubjects)
+    return mustWaitFor({ path, subjects: resolved, isSamePerson, isAheadInQueue: stage === 'ahead' })
+  }
 }
 
 /**
@@ -257,7 +253,7 @@ async function limitToSharedSubjects(
 ): Promise<Subjects> {
   // A scheduled order doesn't wait for other users, because it is planned again when it is due.
   if (order.dueAtMs !== undefined) return { changes: [], uses: [] }
-  if ((await readPoolLimit(order, services)) === undefined) return withoutWildcards(subjects)
+  if ((await readPoolLimit(order, services)) === undefined) return subjects
 
   const visible = resources?.guests.map(({ vmid }) => `guest:${vmid}`) ?? []
   return { changes: subjects.changes.filter((subject) => visible.includes(subject)), uses: [] }
