@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { interpolate } from '../../src/core/language.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
-import { fakeSteps } from '../fixtures/fake-steps.ts'
+import { fakeSteps } from './fixtures/fake-steps.ts'
 import { runJob, warningsOf } from './fixtures/ha-harness.ts'
 import { CommandHarness, type Enqueued } from './fixtures/harness.ts'
 

@@ -4,7 +4,7 @@ import { UserError } from '../../src/core/errors.ts'
 import type { TaskRequest } from '../../src/core/step-runner.ts'
 import type { RunContext } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
-import { fakeSteps } from '../fixtures/fake-steps.ts'
+import { fakeSteps } from './fixtures/fake-steps.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 /** Slow enough for a full clone of 16 GiB to be under way while it is looked at. */

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { UserError } from '../../src/core/errors.ts'
 import type { RunContext } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
-import { fakeSteps } from '../fixtures/fake-steps.ts'
+import { fakeSteps } from './fixtures/fake-steps.ts'
 import { CommandHarness, strings } from './fixtures/harness.ts'
 
 let harness: CommandHarness

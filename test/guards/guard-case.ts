@@ -20,8 +20,8 @@ import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
+import { fakeSteps } from '../commands/fixtures/fake-steps.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../commands/fixtures/harness.ts'
-import { fakeSteps } from '../fixtures/fake-steps.ts'
 
 /** A change to the simulated cluster. It is awaited if it returns a promise. */
 export type Change = (site: Site) => unknown

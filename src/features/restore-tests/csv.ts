@@ -3,7 +3,7 @@
  * every language, and times are in UTC.
  */
 import { stringify } from 'csv-stringify/sync'
-import { escapeFormulas } from '../../core/spreadsheet.ts'
+import { escapeFormulas } from '../../core/values/spreadsheet.ts'
 import { wholeJobId } from '../../core/worker.ts'
 import type { RestoreTest } from './restore-tests.ts'
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type DrillContext, prepareDrill } from '../../../src/features/drills/job/prepare.ts'
 import { visibleText } from '../../card-text.ts'
+import { fakeSteps } from '../../commands/fixtures/fake-steps.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
-import { fakeSteps } from '../../fixtures/fake-steps.ts'
 
 let harness: CommandHarness
 const read = async (line: string): Promise<string> => visibleText(await harness.say(line, 'admin'))

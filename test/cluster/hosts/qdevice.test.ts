@@ -16,8 +16,8 @@ import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { splitNetwork } from '../../../src/simulator/faults/node-faults.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
+import { fakeSteps } from '../../commands/fixtures/fake-steps.ts'
 import { strings } from '../../commands/fixtures/harness.ts'
-import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { until } from '../../until.ts'
 import {
   basicCases,

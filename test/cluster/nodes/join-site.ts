@@ -21,9 +21,9 @@ import type { RunningSim } from '../../../src/simulator/sim.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { toMessageError } from '../../../src/syntax/error-message.ts'
 import clusterJoin from '../../../workers/cluster/cluster-join.ts'
+import { fakeSteps } from '../../commands/fixtures/fake-steps.ts'
 import { runJob } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../../commands/fixtures/harness.ts'
-import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { startTestSim } from '../../simulator/test-sim.ts'
 
 export const passwordOf = (name: string): string => `password-of-${name}`

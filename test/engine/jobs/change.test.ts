@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
-import { asVerified } from '../../fixtures/fake-steps.ts'
+import { asVerified } from '../../commands/fixtures/fake-steps.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
 

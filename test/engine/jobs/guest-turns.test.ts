@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineWorker } from '../../../src/core/worker.ts'
-import { asVerified } from '../../fixtures/fake-steps.ts'
+import { asVerified } from '../../commands/fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { until } from '../../until.ts'

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { UserError } from '../../../src/core/errors.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
-import { asVerified } from '../../fixtures/fake-steps.ts'
+import { asVerified } from '../../commands/fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 

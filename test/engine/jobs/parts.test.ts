@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineWorker, type Worker } from '../../../src/core/worker.ts'
-import { asVerified } from '../../fixtures/fake-steps.ts'
+import { asVerified } from '../../commands/fixtures/fake-steps.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { startGuestWorker } from '../../fixtures/toy-workers.ts'

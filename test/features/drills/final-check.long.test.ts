@@ -11,7 +11,7 @@ import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
-import { fakeSteps } from '../../fixtures/fake-steps.ts'
+import { fakeSteps } from '../../commands/fixtures/fake-steps.ts'
 import { SteppedDrill } from './stepped-drill.ts'
 
 const shutdown = 'drill run pve2 accept:db'

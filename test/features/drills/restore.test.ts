@@ -9,7 +9,7 @@ import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Drill } from '../../../src/features/drills/job/prepare.ts'
 import { restore } from '../../../src/features/drills/job/restore.ts'
 import { choosePowerOn } from '../../../src/features/drills/job/undo-fault.ts'
-import { fakeSteps } from '../../fixtures/fake-steps.ts'
+import { fakeSteps } from '../../commands/fixtures/fake-steps.ts'
 
 afterEach(() => vi.useRealTimers())
 

@@ -29,9 +29,9 @@ import { isBlockedByStorage } from '../../../src/simulator/model/storages.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../../src/simulator/scenarios.ts'
 import drillWorker from '../../../workers/drills/drill.ts'
+import { fakeSteps } from '../../commands/fixtures/fake-steps.ts'
 import { strings } from '../../commands/fixtures/harness.ts'
 import { readEachOnce } from '../../commands/fixtures/read-each-once.ts'
-import { fakeSteps } from '../../fixtures/fake-steps.ts'
 import { openSite, type Site } from '../../guards/guard-case.ts'
 
 /** How a job ended. A failed job has `error`, and the lines of its card in `leftovers`. */

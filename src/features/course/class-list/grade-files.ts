@@ -10,7 +10,7 @@
  */
 import { stringify } from 'csv-stringify/sync'
 import { defineTexts, type Language } from '../../../core/language.ts'
-import { escapeFormulas } from '../../../core/spreadsheet.ts'
+import { escapeFormulas } from '../../../core/values/spreadsheet.ts'
 import { gradebookStrings, gradeStudent } from '../classroom/gradebook.ts'
 import { numberTitles } from '../classroom/results.ts'
 import type { StudentRecord } from '../classroom/student-files.ts'

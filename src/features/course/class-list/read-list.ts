@@ -10,7 +10,7 @@
  */
 import { classSizes } from '../../../config/schema.ts'
 import { readTextFile } from '../../../config/text-file.ts'
-import { escapeFormulas } from '../../../core/spreadsheet.ts'
+import { escapeFormulas } from '../../../core/values/spreadsheet.ts'
 import { areNamesAlike } from '../classroom/student-names.ts'
 import { type ColumnKind, meaningOf, simplifyHeading } from './headings.ts'
 import { ListFault } from './list-faults.ts'
