@@ -86,7 +86,7 @@ const outsideOfChat: Record<string, string[]> = {
   'Quorum has no command that starts a service of a node': ['src/features/health/checks/services.ts'],
   'no API replaces a disk of a ZFS pool': ['src/features/health/checks/zfs.ts'],
   'Quorum creates no replication jobs': ['no-replication'],
-  'the login to a guest': ['src/cluster/guests/create/first-start.ts fields', 'src/cluster/guests/configured-login.ts'],
+  'the login to a guest': ['src/cluster/guests/create/first-start.ts value', 'src/cluster/guests/configured-login.ts'],
   'no API activates the OSDs of a reinstalled node, or removes a monitor that has lost its data': [
     'activateOsdsLine',
     'removeMonitorEn',
@@ -100,10 +100,10 @@ const outsideOfChat: Record<string, string[]> = {
   ],
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': [
-    'commands/quorum.ts two',
-    'commands/quorum.ts even',
+    'commands/quorum.text.ts two',
+    'commands/quorum.text.ts even',
     'leave-qdevice',
-    'commands/cluster/join.ts qdevice',
+    'commands/cluster/join.text.ts qdevice',
   ],
   'no API starts corosync-qdevice, or asks it through another node': [
     'src/cluster/hosts/describe-qdevice.ts',
@@ -119,7 +119,7 @@ const outsideOfChat: Record<string, string[]> = {
   'no token clones a device that has no mapping': ['clone-of-device'],
   'no API joins with a second factor': ['root-second-factor'],
   'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],
-  'no API for files or ZFS imports': ['workers/cluster/cluster-remove.ts folder', 'no-folder', 'no-zfs-pool'],
+  'no API for files or ZFS imports': ['workers/cluster/cluster-remove.text.ts folder', 'no-folder', 'no-zfs-pool'],
   'no API wipes an iSCSI LUN': ['lun-has-signature'],
   'no API shows a RAID below a storage': ['findRedundancyCheck'],
   'no API tests a connection from a node': ['realm-silent', 'join-unreachable'],
@@ -145,7 +145,7 @@ const outsideOfChat: Record<string, string[]> = {
     'node-without-api',
     'boot-stalled',
     'node.boot-stalled',
-    'workers/cluster/cluster-join.ts taskFailed',
+    'workers/cluster/cluster-join.text.ts taskFailed',
   ],
   'no token installs Ceph, wipes a disk, or creates or destroys an OSD': [
     'installLine',
@@ -169,7 +169,7 @@ const outsideOfChat: Record<string, string[]> = {
     'join-foreign-certificate',
     'join-other-fingerprint',
     'join-certificate-changed',
-    'commands/cluster/join.ts compare',
+    'commands/cluster/join.text.ts compare',
     'unproven',
   ],
   "Quorum's own tokens and configuration": [

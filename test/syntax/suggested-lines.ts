@@ -54,7 +54,10 @@ function textsIn(path: string, source: string): Text[] {
   const skipped = new Set<number>()
   const scopes: (Span & { name: string })[] = []
   const addScope = ({ start, end }: Span, id: Span | null) => {
-    if (id) scopes.push({ start, end, name: source.slice(id.start, id.end).replaceAll("'", '') })
+    if (!id) return
+    // The span of a variable's name includes its type annotation.
+    const name = source.slice(id.start, id.end).replace(/: .*/s, '')
+    scopes.push({ start, end, name: name.replaceAll("'", '') })
   }
   const addText = (start: number, text: string) => {
     if (skipped.has(start)) return

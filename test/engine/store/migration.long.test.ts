@@ -125,6 +125,17 @@ const readShift = async (key: string, id: string) =>
   store.recordCrypto.verify('oncall-shift', id, (await redis.get(`${prefix}:oncall:${key}`)) ?? '')
 const isShift = ([key]: readonly [string, ...unknown[]]): boolean => key.includes('oncall:shift')
 
+/** Reduces each stored step to its name and result, because format 5 gives some a new key and signs them again. */
+function withoutStepKeys(all: Awaited<ReturnType<typeof contents>>) {
+  const toRow = (row: unknown) => {
+    const [field, signed] = row as string[]
+    return field?.startsWith('step:') ? [field.split('#')[0], signed!.slice(signed!.indexOf('.'))] : row
+  }
+  return Object.fromEntries(
+    Object.entries(all).map(([key, stored]) => [key, { ...stored, rows: stored.rows.map(toRow).sort() }]),
+  )
+}
+
 // The first is from 3ba1838, and the others are from da049b8a.
 test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
   'a restored backup of %s keeps its format until the next start, which only makes the changes of format 5',
@@ -140,7 +151,7 @@ test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
 
     expect(await readMark()).toEqual({ format: 5, hasAdopted: false })
     const readRest = (all: typeof before) =>
-      Object.fromEntries(withoutRewritten(all).filter((entry) => !isShift(entry)))
+      Object.fromEntries(withoutRewritten(withoutStepKeys(all)).filter((entry) => !isShift(entry)))
     expect(readRest(await contents())).toEqual(readRest(before))
     expect([await readShift('shift', 'current'), await readShift('shift:main', 'main')]).toEqual([undefined, shift])
     expect(await readDataFiles(store.dataDir, prefix)).toEqual(backup.files)
