@@ -11,26 +11,26 @@ import { z } from 'zod'
 import { readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { describeFailingMove } from '../../src/cluster/guests/stranded/move-retries.ts'
-import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
-import { describeDrainEffects } from '../../src/cluster/ha/drain/drain-holds.ts'
-import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.ts'
-import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
 import {
   followMigrations,
   isStuck,
   type Migration,
   migrationTimeoutMs,
   readPendingMigrations,
-} from '../../src/cluster/ha/pending-migrations.ts'
+} from '../../src/cluster/ha/applying/pending-migrations.ts'
 import {
   type GuestProgress,
   type NamedGuest,
   type WantedState,
   waitForHaState,
   wantedStates,
-} from '../../src/cluster/ha/wait-for-state.ts'
-import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/write-changes.ts'
-import { listSplitChanges, listWritesInOrder, type SplitChange } from '../../src/cluster/ha/write-order.ts'
+} from '../../src/cluster/ha/applying/wait-for-state.ts'
+import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/applying/write-changes.ts'
+import { listSplitChanges, listWritesInOrder, type SplitChange } from '../../src/cluster/ha/applying/write-order.ts'
+import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
+import { describeDrainEffects } from '../../src/cluster/ha/drain/drain-holds.ts'
+import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.ts'
+import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
 import { observe, UnreadResult } from '../../src/core/observed.ts'

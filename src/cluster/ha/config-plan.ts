@@ -18,13 +18,13 @@ import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../gue
 import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
+import { listWritesInOrder } from './applying/write-order.ts'
 import { applyChanges, type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
 import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from './misplaced-guests.ts'
 import { refuseLossOfMeaning } from './rule-meaning.ts'
-import { listWritesInOrder } from './write-order.ts'
 
 type SharedPlan = Pick<JobPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
 

@@ -14,11 +14,11 @@ import type { Strings } from '../../core/ports.ts'
 import type { Outcome } from '../../core/worker.ts'
 import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
 import { toAffinities } from './affinity.ts'
+import { isStuck, type Migration } from './applying/pending-migrations.ts'
 import { areEqual, type HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
 import { listChangedMembers } from './failover/changed-model.ts'
 import { findStoredName } from './groups.ts'
-import { isStuck, type Migration } from './pending-migrations.ts'
 import { describeNodeEffect } from './rule-meaning.ts'
 
 const texts = defineTexts({

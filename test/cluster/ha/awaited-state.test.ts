@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { classifyProgress } from '../../../src/cluster/ha/wait-for-state.ts'
+import { classifyProgress } from '../../../src/cluster/ha/applying/wait-for-state.ts'
 
 test.for([
   { wanted: 'enabled', before: 'gone', now: 'started', is: 'applied' },

@@ -18,9 +18,9 @@ import type { HaResource, HaRule } from '../../../proxmox/port.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import { findAppliedAffinity, preferredNodes, toAffinities } from '../../ha/affinity.ts'
+import { toCommentParams } from '../../ha/applying/write-changes.ts'
 import { hasDrainMark, type Move } from '../../ha/drain/drain.ts'
 import { listDrainMarks, setDrainMarks } from '../../ha/drain/drain-holds.ts'
-import { toCommentParams } from '../../ha/write-changes.ts'
 
 /**
  * Identifies where a failback setting is stored: on a guest's HA resource, on an HA group (before Proxmox VE 9), or on

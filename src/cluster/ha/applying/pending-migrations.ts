@@ -9,13 +9,13 @@
  * task, or only as a retry if Proxmox refused to start one.
  */
 
-import { hasFailed } from '../../core/evidence/task-exit.ts'
-import type { ProxmoxPort } from '../../core/ports.ts'
-import type { RunContext, WorkerStrings } from '../../core/worker.ts'
-import { type HaSnapshot, readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
-import { MoveRetries } from '../guests/stranded/move-retries.ts'
-import type { HaChange } from './changes.ts'
-import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from './misplaced-guests.ts'
+import { hasFailed } from '../../../core/evidence/task-exit.ts'
+import type { ProxmoxPort } from '../../../core/ports.ts'
+import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
+import { type HaSnapshot, readHa, sidOf, vmidOfSid } from '../../guests/ha-state.ts'
+import { MoveRetries } from '../../guests/stranded/move-retries.ts'
+import type { HaChange } from '../changes.ts'
+import { findMisplacedGuests, listConcernedSids, toEffectiveAffinities } from '../misplaced-guests.ts'
 
 /**
  * How long to wait for the first migration to start. If HA was idle, it needs several 10 s rounds to pick up a guest.

@@ -3,11 +3,11 @@
  *
  * Proxmox returns no task for such a request. The HA manager acts on it in its next round, so we poll the HA status.
  */
-import { isHaMoving } from '../../core/evidence/ha-protection.ts'
-import type { ProxmoxPort } from '../../core/ports.ts'
-import type { RunContext, WorkerStrings } from '../../core/worker.ts'
-import { vmidOfSid } from '../guests/ha-state.ts'
-import { MoveRetries } from '../guests/stranded/move-retries.ts'
+import { isHaMoving } from '../../../core/evidence/ha-protection.ts'
+import type { ProxmoxPort } from '../../../core/ports.ts'
+import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
+import { MoveRetries } from '../../guests/stranded/move-retries.ts'
 
 /** The HA manager runs every 10 s, and a guest may take a minute to stop. */
 const polling = { intervalMs: 1000, timeoutMs: 180_000 }

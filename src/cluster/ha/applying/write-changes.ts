@@ -7,12 +7,12 @@
  * equivalent rule changes instead. That can take several requests, and after a crash only the missing ones are sent.
  */
 
-import { UserError } from '../../core/errors.ts'
-import { requestEach } from '../../core/parallel.ts'
-import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import { PveError } from '../../proxmox/errors/errors.ts'
-import { readHa } from '../guests/ha-state.ts'
-import { formatRankedNodes } from './affinity.ts'
+import { UserError } from '../../../core/errors.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { ProxmoxWriterPort } from '../../../core/ports.ts'
+import { PveError } from '../../../proxmox/errors/errors.ts'
+import { readHa } from '../../guests/ha-state.ts'
+import { formatRankedNodes } from '../affinity.ts'
 import {
   areEqual,
   type GroupChange,
@@ -23,12 +23,12 @@ import {
   type RuleSettings,
   ruleSettings,
   toResourceSettings,
-} from './changes.ts'
-import type { Drafts } from './drafts.ts'
-import { hasDrainMark } from './drain/drain.ts'
-import { findStoredName } from './groups.ts'
-import { involvesGroup, translateToRules } from './migrated-changes.ts'
-import { refuseLossOfMeaning } from './rule-meaning.ts'
+} from '../changes.ts'
+import type { Drafts } from '../drafts.ts'
+import { hasDrainMark } from '../drain/drain.ts'
+import { findStoredName } from '../groups.ts'
+import { involvesGroup, translateToRules } from '../migrated-changes.ts'
+import { refuseLossOfMeaning } from '../rule-meaning.ts'
 
 interface Job {
   payload: { changes: readonly HaChange[] }

@@ -9,8 +9,8 @@
  *    instead.
  * 2. Once the rule has been written, set the requested state.
  */
-import { isStartedState } from '../guests/ha-state.ts'
-import type { HaChange, ResourceChange, ResourceSettings } from './changes.ts'
+import { isStartedState } from '../../guests/ha-state.ts'
+import type { HaChange, ResourceChange, ResourceSettings } from '../changes.ts'
 
 /** A guest's change that is split into two writes: `first` before its rule is written, and `last` after. */
 export interface SplitChange {
