@@ -118,7 +118,7 @@ describe('links', () => {
   test('every section that they cite by its title exists', () => {
     const cited = citingFiles.flatMap((file) => listCitedSections(file).map((section) => ({ file, ...section })))
 
-    expect(cited.map(({ title }) => title)).toEqual(expect.arrayContaining(['Replay', 'When Redis loses data']))
+    expect(cited.map(({ title }) => title)).toEqual(expect.arrayContaining(['Reused VMIDs', 'The life of a job']))
     expect(cited.filter(({ page, title }) => !exists(page) || !listHeadings(page).includes(title))).toEqual([])
   })
 
