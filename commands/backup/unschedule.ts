@@ -24,7 +24,7 @@ export default defineCommand({
     const [jobs, resources] = await Promise.all([proxmox.backupJobs({ signal }), proxmox.resources({ signal })])
     const job = jobs.find(({ id }) => id === args.id)
     // In a pasted block of commands, a job that is already gone counts as removed.
-    if (!job) throw userError('unknown-backup-job', { given: args.id }).withMetGoal()
+    if (!job) throw userError('unknown-backup-job', { given: args.id }).withAlreadyDone()
     const { id, schedule, storage } = job
     return planJob(backupUnschedule.job({ id }), {
       title: translate('title', { id, schedule, storage }),

@@ -22,7 +22,7 @@ import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type Blueprint, parseSeconds } from '../../src/features/blueprints/schema.ts'
 import { describeChecks } from '../../src/features/drills/plan-card.ts'
-import { listDrillTargets, planDrill, readDrillFacts, selectApprovedPart } from '../../src/features/drills/predict.ts'
+import { listDrillTargets, planDrill, readDrillFacts, selectApprovedFacts } from '../../src/features/drills/predict.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 import { examples, text } from './validate.text.ts'
 
@@ -68,7 +68,7 @@ export default defineCommand({
         clicks: drills.map(({ node, drill: { title } }) => translate('click', { drill: title, node })),
       },
       // If the predictions or checks change before the job starts, it has to be approved again.
-      state: drills.map(({ plan }) => selectApprovedPart(plan)),
+      state: drills.map(({ plan }) => selectApprovedFacts(plan)),
     })
 
     /**

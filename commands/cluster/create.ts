@@ -60,7 +60,7 @@ export default defineCommand({
       // The host is already in a cluster. In a pasted block of commands, this counts as success if the name matches. We
       // don't read the cluster's links here, so it never counts as success if the user specified a link.
       const differsIn = status.cluster.name === name ? ['link0', 'link1'] : ['name']
-      throw new UserError('own-cluster', { node: here, cluster: status.cluster.name }).withMetGoal({ differsIn })
+      throw new UserError('own-cluster', { node: here, cluster: status.cluster.name }).withAlreadyDone({ differsIn })
     }
     if (first !== here) throw userError('other-first', { cluster, here, first, name })
     // The job logs in as root, so reject a host whose entry in quorum.yaml might belong to another cluster.

@@ -23,7 +23,7 @@ import {
 import { selectEssentialState } from '../../src/features/drills/essential-state.ts'
 import { shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, drillFields, findCheckError, summarizePlan } from '../../src/features/drills/plan-card.ts'
-import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
+import { listDrillTargets, selectApprovedFacts } from '../../src/features/drills/predict.ts'
 import drillWorker from '../../workers/drills/drill.ts'
 import { examples, phrases, text } from './run.text.ts'
 
@@ -79,8 +79,9 @@ export default defineCommand({
         shell: shellCommands(drill, storages),
         clicks: [translate(`click-${fault}`, { node })],
       },
-      // The drill is replanned just before it starts, and needs a new approval if its `essentialState` has changed.
-      state: selectApprovedPart(prediction),
+      // The drill is planned again just before it starts. If its `state` has changed, `essentialState` is compared in
+      // its place. That leaves out the warnings that clear up by themselves, so losing one needs no new approval.
+      state: selectApprovedFacts(prediction),
       essentialState: selectEssentialState(prediction),
     })
     return withSummary(plan, summarizePlan(prediction, fields, strings, caller.language))

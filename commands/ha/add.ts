@@ -105,8 +105,8 @@ export default defineCommand({
     ]
     if (rule !== undefined) requestedChanges.push(...joinNodeAffinity(snapshot, drafts, sids, rule))
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, requestedChanges, []))
-    // `withMetGoal` makes this count as success in a pasted block of commands.
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title }).withMetGoal()
+    // `withAlreadyDone` makes this count as success in a pasted block of commands.
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title }).withAlreadyDone()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
     // Check that the new guests could start on other nodes (`checkNewGuest` throws if not), and collect warnings.
@@ -202,7 +202,7 @@ function refuseIfManaged(
   if (group && !group.sids.includes(sid)) differences.push(`group:${group.name}`)
 
   const next = differences.length > 0 ? `ha set ${vmid} ${differences.join(' ')}` : `why ${vmid}`
-  throw userError('ha-already', { name, vmid, next }).withMetGoal({ differsIn })
+  throw userError('ha-already', { name, vmid, next }).withAlreadyDone({ differsIn })
 }
 
 /**

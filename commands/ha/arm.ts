@@ -43,8 +43,8 @@ export default defineCommand({
     const isDisarmed = state === 'disarmed' || state === 'disarming'
     const sids = await findSidsToRestore({ proxmox, services, cluster }, entries)
     if (!fencing && sids.length === 0) throw userError('cannot-disarm')
-    // `withMetGoal` makes this count as success in a pasted block of commands.
-    if (!isDisarmed && sids.length === 0) throw userError('is-armed').withMetGoal()
+    // `withAlreadyDone` makes this count as success in a pasted block of commands.
+    if (!isDisarmed && sids.length === 0) throw userError('is-armed').withAlreadyDone()
 
     const dangers = isDisarmed ? await warnOfArming({ proxmox, services, strings, signal }, snapshot) : []
 

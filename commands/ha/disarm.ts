@@ -40,7 +40,7 @@ export default defineCommand({
     // matches.
     if (state.startsWith('disarm')) {
       const refusal = userError('is-disarmed', { mode: fencing.resourceMode ?? '' })
-      throw fencing.resourceMode === args.mode ? refusal.withMetGoal() : refusal
+      throw fencing.resourceMode === args.mode ? refusal.withAlreadyDone() : refusal
     }
 
     const sids = entries.filter(({ type }) => type === 'service').map(({ sid = '' }) => sid)

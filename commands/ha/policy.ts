@@ -59,7 +59,7 @@ export default defineCommand({
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
     if (to === currentPolicy)
-      throw new UserError('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` }).withMetGoal()
+      throw new UserError('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` }).withAlreadyDone()
 
     return planJob(haPolicy.job({ was: currentPolicy, to }), {
       title: translate('title', { policy: to }),

@@ -94,7 +94,7 @@ export default defineCommand({
     const changes = withoutUnchanged(
       reconcileDrainHolds({ snapshot, groups: [] }, requestedChanges, idsWithExplicitFailback),
     )
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withMetGoal()
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withAlreadyDone()
 
     // A rule without guests becomes a draft. Groups, before Proxmox VE 9, may be empty anyway.
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)

@@ -102,5 +102,5 @@ function findGuestsToRemove(snapshot: HaSnapshot, typedGuests: readonly string[]
   if (!firstError) return withoutRepeats(guests)
   // If none of the guests is under HA, the command counts as already done in a pasted block of commands.
   const isNoneManaged = guests.length === 0 && lookupErrors.every(({ code }) => code === 'ha-not-under')
-  throw isNoneManaged ? firstError.withMetGoal() : firstError
+  throw isNoneManaged ? firstError.withAlreadyDone() : firstError
 }

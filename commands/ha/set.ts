@@ -105,7 +105,7 @@ export default defineCommand({
     const changes = withoutUnchanged(
       reconcileDrainHolds({ snapshot, groups }, requestedChanges, idsWithExplicitFailback),
     )
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name }).withMetGoal()
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name }).withAlreadyDone()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
     const isDisarmed = disarmedState(snapshot) !== undefined

@@ -40,12 +40,12 @@ export default defineCommand({
     const group = groups.find(({ name }) => name === rule)
     if (group) return haGroups.planDelete(haConfig, group)
 
-    // Before Proxmox VE 9 there are only groups. In a pasted block of commands, `withMetGoal` makes a group or rule
+    // Before Proxmox VE 9 there are only groups. In a pasted block of commands, `withAlreadyDone` makes a group or rule
     // that is already gone count as deleted.
-    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule }).withMetGoal()
+    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule }).withAlreadyDone()
 
     const affinityRule = snapshot.rules.find((candidate) => candidate.rule === rule)
-    if (!affinityRule) throw new UserError('ha-no-rule', { rule }).withMetGoal()
+    if (!affinityRule) throw new UserError('ha-no-rule', { rule }).withAlreadyDone()
     refuseWithoutQuorum(snapshot, cluster)
 
     const changes: HaChange[] = [{ what: 'rule', id: rule, was: ruleSettings(affinityRule), to: null }]

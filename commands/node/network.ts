@@ -127,7 +127,7 @@ export default defineCommand({
 
     const changes = nodePlans.filter(({ isDone }) => !isDone)
     const [first] = changes
-    if (!first) throw new UserError('network-so-already', { iface, nodes: nodes.join(',') }).withMetGoal()
+    if (!first) throw new UserError('network-so-already', { iface, nodes: nodes.join(',') }).withAlreadyDone()
 
     // The job applies the same change to all nodes, so the interface must have the same type on each.
     const mismatch = changes.find(({ change }) => change.type !== first.change.type)

@@ -28,7 +28,7 @@ export default defineCommand({
     const node = findNode(nodes, args.node, cluster).name
 
     const { changes } = await proxmox.hostNetwork(node, { signal })
-    if (changes === undefined) throw userError('nothing-pending', { node }).withMetGoal()
+    if (changes === undefined) throw userError('nothing-pending', { node }).withAlreadyDone()
 
     // Strip the diff's `---` and `+++` header lines, which only contain file names and times.
     const diff = changes.replace(/^--- .*\n\+\+\+ .*\n/, '')

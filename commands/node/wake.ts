@@ -64,7 +64,7 @@ export default defineCommand({
 
     const target = findAnyNode(resources.nodes, args.node, cluster)
     const node = target.name
-    if (isUp(target)) throw userError('host-is-on', { node }).withMetGoal()
+    if (isUp(target)) throw userError('host-is-on', { node }).withAlreadyDone()
 
     const isCutOff = (await proxmox.cutOffNodes([node], { signal })).includes(node)
     if (isCutOff) throw userError('host-is-cut-off', { node })

@@ -94,7 +94,7 @@ export default defineCommand({
     const volid = `${storage}:${content}/${name}`
     // In a pasted block, an existing file counts as done, unless the user gave a checksum, which we can't verify.
     if (await findVolume(proxmox, node, volid))
-      throw userError('file-there', { volid, storage }).withMetGoal({ differsIn: ['checksum'] })
+      throw userError('file-there', { volid, storage }).withAlreadyDone({ differsIn: ['checksum'] })
 
     const fields = [
       { name: translate('file'), value: volid },

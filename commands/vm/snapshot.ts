@@ -117,7 +117,7 @@ async function refuseImpossibleSnapshot(
     // memory.
     const differsIn = withMemory && !existing.hasMemory ? ['memory'] : []
     const found = { differsIn, isOldCopy: true, madeAtMs: existing.takenAt * 1000 }
-    throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid }).withMetGoal(found)
+    throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid }).withAlreadyDone(found)
   }
   if (!isSupported) throw explainNoSnapshots(facts, (await proxmox.capabilities()).version)
 }

@@ -25,9 +25,9 @@ import type { Worker } from '../core/worker.ts'
 import { EndedJobs } from '../engine/jobs/ended-jobs.ts'
 import { Expectations } from '../engine/jobs/expectations.ts'
 import { JobService } from '../engine/jobs/job-service.ts'
+import { JobStore } from '../engine/jobs/job-store.ts'
 import { Locks } from '../engine/jobs/locks.ts'
 import { StoredWork } from '../engine/jobs/own-work.ts'
-import { Runs } from '../engine/jobs/runs.ts'
 import { SecretBox } from '../engine/jobs/secret-box.ts'
 import { Loops } from '../engine/loops/loops.ts'
 import { ProcessReports } from '../engine/loops/process-reports.ts'
@@ -119,7 +119,7 @@ export interface Runtime {
   /** Queues cards for delivery to the chats. */
   outbox: BullOutbox
   /** The stored jobs and their progress. */
-  runs: Runs
+  jobStore: JobStore
   locks: Locks
   /** The problems that running jobs cause on purpose, such as a rebooting node, which must not trigger alerts. */
   expectations: Expectations
@@ -245,7 +245,7 @@ export function createRuntime(
   const teamReader = openTeamStore({ redis: requestRedis, prefix, recordCrypto })
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, recordCrypto })
   const rememberedGroups = new RememberedGroups(options.membership, { redis: requestRedis, prefix, recordCrypto })
-  const runs = new Runs(queueRedis, prefix, recordCrypto)
+  const jobStore = new JobStore(queueRedis, prefix, recordCrypto)
   const expectations = new Expectations({ redis: queueRedis, prefix, recordCrypto, now: Date.now })
   const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)
 
@@ -271,8 +271,8 @@ export function createRuntime(
     pictures: new PrivatePictures(queueRedis, prefix, recordCrypto),
     urls: new UrlStore(queueRedis, prefix, recordCrypto),
     outbox,
-    runs,
-    work: new StoredWork(runs, catalogue, expectations),
+    jobStore,
+    work: new StoredWork(jobStore, catalogue, expectations),
     polledHa: new PolledHaStatus(() => performance.now()),
     locks: new Locks(queueRedis, prefix),
     expectations,
@@ -308,7 +308,7 @@ export function openJobService(runtime: Runtime, clusters: { get(name: string): 
   return new JobService({
     redis: runtime.queueRedis,
     prefix: runtime.prefix,
-    runs: runtime.runs,
+    jobStore: runtime.jobStore,
     locks: runtime.locks,
     outbox: runtime.outbox,
     ended: runtime.ended,

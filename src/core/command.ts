@@ -437,7 +437,7 @@ export async function findItemToDelete<Item>(
   } catch (error) {
     const isAbsent = error instanceof UserError && absenceCodes.includes(error.code)
     // A user who is limited to pools must not learn what exists outside them.
-    throw isAbsent && caller.pools === undefined ? error.withMetGoal() : error
+    throw isAbsent && caller.pools === undefined ? error.withAlreadyDone() : error
   }
 }
 

@@ -24,11 +24,11 @@ interface UserErrorOptions {
 }
 
 /** Describes what a command found already in place, which makes the requested change unnecessary. */
-export interface MetGoal {
-  /** The arguments that the existing item doesn't match. The goal isn't met if the user specified any of them. */
+export interface AlreadyDone {
+  /** The arguments that the existing item doesn't match. The command isn't done if the user specified any of them. */
   differsIn?: readonly string[]
   /**
-   * Set if the existing item is an earlier copy of a guest's data, such as a snapshot. The goal then isn't met if a
+   * Set if the existing item is an earlier copy of a guest's data, such as a snapshot. It doesn't count as done if a
    * later command in the block may destroy data, because the copy lacks the latest changes.
    */
   isOldCopy?: boolean
@@ -95,8 +95,8 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
   readonly raw: string | undefined
   /** Other errors in the same input, so that the user sees them all at once. */
   readonly others: readonly UserError[]
-  /** Set by `withMetGoal`. */
-  metGoal: MetGoal | undefined
+  /** Set by `withAlreadyDone`. */
+  alreadyDone: AlreadyDone | undefined
 
   constructor(code: Code, ...rest: ErrorArguments<Strings['errors'][NoInfer<Code>]>)
   constructor(code: string, values: Values = {}, options: UserErrorOptions = {}) {
@@ -109,10 +109,10 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
 
   /**
    * Marks that the command only failed because the cluster is already in the requested state, as with `vm start` for a
-   * running VM. In a pasted block of commands, that command then counts as done (see syntax/met-goal.ts).
+   * running VM. In a pasted block of commands, that command then counts as done (see syntax/already-done.ts).
    */
-  withMetGoal(goal: MetGoal = {}): this {
-    this.metGoal = goal
+  withAlreadyDone(found: AlreadyDone = {}): this {
+    this.alreadyDone = found
     return this
   }
 

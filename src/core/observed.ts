@@ -45,8 +45,8 @@ export const isTimeout = (error: unknown): boolean =>
   error instanceof Unavailable ? error.code === 'proxmox-slow' : error instanceof Error && error.name === 'TimeoutError'
 
 /** Thrown when a job can't read its result back. See `step.verify`. */
-export class UnreadResult extends Error {
-  override readonly name = 'UnreadResult'
+export class ReadBackFailed extends Error {
+  override readonly name = 'ReadBackFailed'
   readonly reason: Reason
   /** What the job's card should show besides the reason. */
   soFar: Outcome | undefined
@@ -58,7 +58,7 @@ export class UnreadResult extends Error {
 }
 
 /** Errors that end a job or a plan, or indicate a bug, and say nothing about the cluster. */
-const rethrownErrors = [Cancelled, LostJob, UnreadResult, UserError, TypeError, ReferenceError, RangeError]
+const rethrownErrors = [Cancelled, LostJob, ReadBackFailed, UserError, TypeError, ReferenceError, RangeError]
 
 export const isFailedRequest = (error: unknown): boolean => !rethrownErrors.some((type) => error instanceof type)
 

@@ -307,6 +307,9 @@ export interface OrderedJob extends Order, Approved {
  */
 export const noNode = ''
 
+/** Returns 0 for an order's first job, 1 for its first retry, and so on. A plan that was confirmed again counts too. */
+export const retryNumberOf = ({ run = 0 }: Pick<Order, 'run'>): number => run
+
 /**
  * Returns the ID of an order's job, such as `j-1` for the card `c-1`. Retries get their own IDs: `j-1-r1`, `j-1-r2`.
  */

@@ -12,7 +12,7 @@
  * A step's name selects its label on the card. If a job uses one name several times, as in a loop, it passes a
  * different `key` each time. Running jobs have stored both, so changing either needs a migration.
  */
-import { isFailedRequest, UnreadResult, unobservedAfter } from './observed.ts'
+import { isFailedRequest, ReadBackFailed, unobservedAfter } from './observed.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Secret } from './secret.ts'
 import type { Step, StepKey } from './steps.ts'
@@ -38,7 +38,7 @@ export abstract class StepRunner<Name extends string = string> {
    * card says that the result is unknown (see engine/jobs/read-back.ts).
    *
    * If the cluster shows a wrong result, `read` should throw a user error or return a warning. If it gets an unknown
-   * `Observed`, it should throw `UnreadResult`.
+   * `Observed`, it should throw `ReadBackFailed`.
    * @param options.soFar what the card should still show if this read fails, such as the result of an earlier read
    * @param options.hasChangesAfter set if the job's work would be incomplete if it ended here. It then fails instead,
    *   so that it cleans up and lists its leftovers.
@@ -53,9 +53,9 @@ export abstract class StepRunner<Name extends string = string> {
     } catch (error) {
       if (options.hasChangesAfter) throw error
 
-      const unread = isFailedRequest(error) ? new UnreadResult(unobservedAfter(error), { cause: error }) : error
-      if (unread instanceof UnreadResult) unread.soFar ??= options.soFar
-      throw unread
+      const failure = isFailedRequest(error) ? new ReadBackFailed(unobservedAfter(error), { cause: error }) : error
+      if (failure instanceof ReadBackFailed) failure.soFar ??= options.soFar
+      throw failure
     }
   }
 

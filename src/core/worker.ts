@@ -51,7 +51,7 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
      * second of writes). `false` means that the job has definitely sent nothing, so it can skip searching for a VM that
      * it created.
      */
-    mayHaveActed: boolean
+    mayHaveSentWrite: boolean
   }
   proxmox: ProxmoxWriterPort
   /** A connection as root@pam. Throws unless the job needs root (see `rootOnly` in `Permission`). */
@@ -72,12 +72,12 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   /** Stops expecting events. Unless `succeeded` is true, any remaining problem becomes an incident immediately. */
   endExpectation(result: { succeeded: boolean }): Promise<void>
   /**
-   * Returns the pending request to stop early, if any. A worker with `onCancel: 'restore'` is never interrupted, so
+   * Returns the pending request to stop early, if any. A worker with `onCancel: 'undo'` is never interrupted, so
    * it must poll this.
    */
   readStopRequest(): Promise<StopRequest | undefined>
   /** Reserves a name, such as `vmid:105`, in this cluster for several hours. Returns whether this job got it. */
-  claim(name: string): Promise<boolean>
+  reserve(name: string): Promise<boolean>
 
   /**
    * Calls `read` every `intervalMs` until it returns a value, or returns `undefined` after `timeoutMs`. A failed
@@ -219,10 +219,10 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
    * What cancelling does to a job that has started. By default, it stops the job's Proxmox task.
    *
    * - `finish-task` lets the task finish, because interrupting it would do more harm.
-   * - `restore` is for a job that must restore what it changed before it ends. A cancellation or a lost lock doesn't
+   * - `undo` is for a job that must undo what it changed before it ends. A cancellation or a lost lock doesn't
    *   interrupt it, so it polls `readStopRequest` to end early. It still fails if it keeps crashing.
    */
-  onCancel?: 'finish-task' | 'restore'
+  onCancel?: 'finish-task' | 'undo'
   /**
    * Set if cancelling should abort `signal` and `pollUntil` even after the job has sent a change. This is for workers
    * that wait for users, or for the right moment for their next change. Other workers continue until they finish or
@@ -251,9 +251,9 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
    * Returns whether the cluster proves that the job has already made its change, in which case the job keeps its plan.
    * Called when Redis may have lost the job's steps.
    */
-  hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
+  findsOwnChange?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /**
-   * How long to wait for the proof that `hasActed` looks for.
+   * How long to wait for the proof that `findsOwnChange` looks for.
    * @default 30_000
    */
   appearTimeoutMs?: number
@@ -303,8 +303,8 @@ export interface JobRequest {
 }
 
 /** Returns whether a job, or any of its parts, must restore what it changed before it ends. */
-export const mustRestore = ({ worker, payload }: JobRequest): boolean =>
-  worker.onCancel === 'restore' || (worker.parts?.(payload).some(mustRestore) ?? false)
+export const mustUndo = ({ worker, payload }: JobRequest): boolean =>
+  worker.onCancel === 'undo' || (worker.parts?.(payload).some(mustUndo) ?? false)
 
 /**
  * Defines one kind of job, which is named after the worker's file. A wrong payload, a missing translation or a step

@@ -85,8 +85,9 @@ export async function readAuditedGuests(
 }
 
 function listPayloadVmids({ worker, payload }: JobRequest): number[] {
-  // Skip workers that create a guest, which all define `hasActed`. The VMID in their payload is that of the new guest.
-  if (worker.hasActed) return []
+  // Skip workers that create a guest, which all define `findsOwnChange`. The VMID in their payload is that of the new
+  // guest.
+  if (worker.findsOwnChange) return []
 
   const single = GuestPayload.safeParse(payload).data
   if (single) return [single.vmid]

@@ -7,7 +7,7 @@
  * - If the line has recently succeeded in a block that then stopped, it counts as done.
  * - If it has run in any other block, the user may want it again, so we ask.
  *
- * met-goal.ts calls this for every plan of a block's line, including the one just before its job runs.
+ * already-done.ts calls this for every plan of a block's line, including the one just before its job runs.
  */
 import { firstCardOfBlock, laterCardOfBlock } from '../core/cards/card-keys.ts'
 import type { ChangePlan, CommonPlanContext, Services } from '../core/command.ts'

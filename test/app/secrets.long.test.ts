@@ -188,10 +188,10 @@ describe('a secret that a job asks for', () => {
     expect(wrong.body).not.toContain('pä$$')
     const right = await ask(page, { ca, ...form({ code: ` ${code} `, secret: password }, { ...host, origin: 'null' }) })
     expect(right).toMatchObject({ status: 200, body: expect.stringContaining('the secret was received') })
-    await until(async () => (await here.runs.view(id)).endedAt !== undefined, 'the job to end')
+    await until(async () => (await here.jobStore.status(id)).endedAt !== undefined, 'the job to end')
     expect(got).toEqual([password])
     expect(faults).toEqual([])
-    expect(await here.runs.view(id)).toMatchObject({ state: 'ok' })
+    expect(await here.jobStore.status(id)).toMatchObject({ state: 'ok' })
     expect((await ask(page, { ca, ...form({ code, secret: 'another' }, host) })).status).toBe(404)
 
     await until(async () => (await ana()).some(({ id, message }) => id === told.id && message.state === 'ok'), 'thanks')
@@ -220,7 +220,7 @@ describe('a secret that a job asks for', () => {
     const id = await here.order('join', { language: 'es' })
     const cards = new CardStore(here.redis, prefix, recordCrypto)
     const handle = await until(
-      async () => (await here.runs.read<{ result: string }>(id, 'step:secret ask'))?.result,
+      async () => (await here.jobStore.read<{ result: string }>(id, 'step:secret ask'))?.result,
       '',
     )
     const card = await cards.get(`secret-${handle}`)
@@ -240,7 +240,7 @@ describe('a secret that a job asks for', () => {
     const { stdout, stderr } = await given(`${password}\n`)
     expect(stdout).toBe('')
     expect(stderr).toContain(`Quorum needs: the root password of pve3 (job ${id})`)
-    await until(async () => (await here.runs.view(id)).endedAt !== undefined, 'the job to end')
+    await until(async () => (await here.jobStore.status(id)).endedAt !== undefined, 'the job to end')
     expect(got).toEqual([password])
     const all = `${await allOfRedis(here.redis)}${log.join('\n')}${stderr}`
     for (const disguise of disguises(password)) expect(all.includes(disguise)).toBe(false)

@@ -50,7 +50,7 @@ export async function openOrdering(
       return addedAt
     },
     async ended(id) {
-      const { endedAt, state, error } = await runtime.runs.view(id)
+      const { endedAt, state, error } = await runtime.jobStore.status(id)
       if (state === 'failed') throw new Error(`job ${id} failed: ${JSON.stringify(error)}`)
       return endedAt !== undefined
     },

@@ -27,12 +27,12 @@ class Stopped extends Error {}
  * Runs the worker of a job that Redis has forgotten everything about, up to its effect, which is not caused: what it
  * chose, and how it recognises its task.
  */
-async function upToEffect(job: string, at: number, claimedByOthers: string[] = []) {
+async function upToEffect(job: string, at: number, reservedByOthers: string[] = []) {
   let chosen: number | undefined
   let look: TaskRequest | undefined
   const context = {
     payload: vmClone.payload.parse({ source: 9000, name: job, node: 'pve1', full: true }),
-    job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveActed: true },
+    job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveSentWrite: true },
     proxmox: harness.proxmox,
     step: fakeSteps({
       async run(name: string, work: () => Promise<unknown>) {
@@ -45,7 +45,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
         throw new Stopped()
       },
     }),
-    claim: async (name: string) => !claimedByOthers.includes(name),
+    reserve: async (name: string) => !reservedByOthers.includes(name),
     async pollUntil(work: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) {
       for (const end = Date.now() + timeoutMs; ;) {
         const value = await work()

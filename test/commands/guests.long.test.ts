@@ -215,7 +215,7 @@ describe('vm create', () => {
     const listed = await harness.proxmox.resources()
     await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 150 }))
     const proxmox = { ...harness.proxmox, resources: async () => listed }
-    const { values } = await runJob(harness, job, 'none', { proxmox, claim: async () => true })
+    const { values } = await runJob(harness, job, 'none', { proxmox, reserve: async () => true })
     expect(values).toMatchObject({ name: 'next', vmid: 104 })
     await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 104 }))
   })

@@ -187,7 +187,9 @@ test('node network alerts nobody about a node that is offline while its network 
     const expectation = { job: 'j-1', cluster: 'main', changes, shown, from: 0, until: 9, overBy: 9 }
     const about = { kind: 'node.lost', severity: 'critical' } as const
     const event: ClusterEvent = { ...about, node, cluster: 'main', key: node, at: '', seenAt: 1 }
-    return separateExpected([event], [expectation], { pending: [], problems: [], now: 1 }).unexpected.length === 0
+    return (
+      separateExpected([event], [expectation], { expectedProblems: [], problems: [], now: 1 }).unexpected.length === 0
+    )
   }
   const whenApplied: boolean[][] = []
   const note = (event: SimEvent) => {
@@ -253,7 +255,7 @@ test('node shutdown shows its effect on quorum, and node wake powers the node on
 
 /** Runs a job again, as after a crash. */
 function runAgain(harness: CommandHarness, order: CommandHarness['enqueued'][number]) {
-  const job = { id: order.id, cluster: 'main', ordered: { node: order.node, at: order.since }, mayHaveActed: true }
+  const job = { id: order.id, cluster: 'main', ordered: { node: order.node, at: order.since }, mayHaveSentWrite: true }
   return runJob(harness, order, undefined, { job } as unknown as Partial<RunContext<unknown, never>>)
 }
 

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { UnreadResult } from '../../src/core/observed.ts'
+import { ReadBackFailed } from '../../src/core/observed.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { waitUntilRunning } from '../../src/features/updates/node-guests.ts'
 import { PveFault } from '../../src/simulator/base/fault.ts'
@@ -131,7 +131,7 @@ test('a change that cannot be read back is unknown', async () => {
 
   const job = run('ha-policy', { was: 'conditional', to: 'freeze' })
 
-  await expect(job).rejects.toBeInstanceOf(UnreadResult)
+  await expect(job).rejects.toBeInstanceOf(ReadBackFailed)
   await expect(job).rejects.toMatchObject({ reason: { detail: 'ipcc_send_rec failed' } })
 })
 

@@ -235,7 +235,7 @@ describe.concurrent('a question for an approval', () => {
 
   test('is shown in all channels of the cluster and can be answered in each', async () => {
     const toy = toyDispatch(testRedis, { channels: { posts } })
-    const { say, click, message, jobOf, runs } = toy
+    const { say, click, message, jobOf, jobStore } = toy
     const card = await say('web:ana', 'toy destroy 100')
     await click('web:ana', card, 'confirm')
     const there = await other(toy, card)
@@ -245,7 +245,7 @@ describe.concurrent('a question for an approval', () => {
     expect((await click('slack:U1', there, 'approve', at))?.error?.code).toBe('own-approval')
     expect(await click('web:luis', there, 'approve', at)).toBeUndefined()
     const job = (await jobOf(card))!
-    expect(await runs.record(job.id)).toMatchObject({
+    expect(await jobStore.record(job.id)).toMatchObject({
       approvedBy: ['web:luis'],
       approvedIn: { 'web:luis': 'discord:77' },
     })
@@ -257,7 +257,7 @@ describe.concurrent('a question for an approval', () => {
   test('is written in the language of each channel; answers are in the language of the person', async () => {
     const languageOf = (target: string) => (target === 'web:room' ? 'es' : 'en')
     const toy = toyDispatch(testRedis, { channels: { posts, languageOf } })
-    const { say, click, message, jobOf, runs } = toy
+    const { say, click, message, jobOf, jobStore } = toy
     const english = { locales: ['en-US'] }
     expect((await message(await say('web:ana', 'toy read', english)))?.text).toContain(' en ')
     expect((await message(await say('web:ana', 'toy destroy 100 --explain', english)))?.title).toContain('destroys 100')
@@ -270,7 +270,10 @@ describe.concurrent('a question for an approval', () => {
     expect(await message(there)).toMatchObject({ title: 'destroys 100', actions: [{ label: 'Approve' }, {}] })
     await click('web:luis', there, 'approve', { target: 'discord:77' })
     expect(await message(there)).toMatchObject({ title: 'toy destroy 100', text: 'Approved by luis' })
-    expect(await runs.record((await jobOf(card))!.id)).toMatchObject({ title: 'hacer destroys 100', language: 'es' })
+    expect(await jobStore.record((await jobOf(card))!.id)).toMatchObject({
+      title: 'hacer destroys 100',
+      language: 'es',
+    })
   })
 
   test('loses its buttons in all channels when it is cancelled; a changed plan gets a new card', async () => {

@@ -147,7 +147,7 @@ describe.concurrent('an event delivered twice', () => {
 
 describe.concurrent('an attacker who can write to Redis', () => {
   test('cannot start a job that is unsigned, altered or copied', async () => {
-    const { say, jobOf, redis, prefix, jobService, runs, worker, ended, cluster } = toyDispatch(testRedis)
+    const { say, jobOf, redis, prefix, jobService, jobStore, worker, ended, cluster } = toyDispatch(testRedis)
     const [altered, model, last] = await Promise.all(
       [100, 101, 102].map(async (vmid) => (await jobOf(await say('web:ana', `toy change ${vmid}`)))!.id),
     )
@@ -155,7 +155,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
     const sealed = (await redis.hget(at(altered!), 'record'))!
     await redis.hset(at(altered!), 'record', sealed.replace('"vmid":100', '"vmid":666'))
     await redis.hset(at('j-copied'), 'record', (await redis.hget(at(model!), 'record'))!)
-    await redis.hset(at('j-plain'), 'record', JSON.stringify(await runs.record(model!)))
+    await redis.hset(at('j-plain'), 'record', JSON.stringify(await jobStore.record(model!)))
     for (const id of ['j-copied', 'j-plain', 'j-nothing']) await jobService.queue.add('start', {}, { jobId: id })
     worker()
     await ended(last!)
@@ -206,7 +206,8 @@ describe.concurrent('an attacker who can write to Redis', () => {
 
   test('cannot use approvals, jobs or events that another installation has signed', async () => {
     const toy = withInbox()
-    const { say, click, redis, prefix, jobOf, jobService, worker, runs, queue, open, line, toys, audit, trail } = toy
+    const { say, click, redis, prefix, jobOf, jobService, worker, jobStore, queue, open, line, toys, audit, trail } =
+      toy
     await audit({ kind: 'asked' })
     const stranger = new RecordCrypto(Buffer.alloc(32, 1))
     const card = await say('web:ana', 'toy destroy 100')
@@ -218,7 +219,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
       expect((await click(who, card, 'approve'))?.error?.code).toBe('nothing-waits')
     }
     expect(await jobOf(card)).toBeUndefined()
-    const model = (await runs.record((await jobOf(await say('web:ana', 'toy change 100')))!.id))!
+    const model = (await jobStore.record((await jobOf(await say('web:ana', 'toy change 100')))!.id))!
     const id = 'j-strange'
     await redis.hset(`${prefix}:run:${id}`, 'record', stranger.wrap('record', id, { ...model, id }))
     await redis.set(`${prefix}:card-job:c-strange`, id)
@@ -255,7 +256,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
         check: () => (looks.length > 1 ? undefined : dying.pass()),
       },
     })
-    const { say, jobOf, worker, ended, cluster, redis, prefix, expireLocks, runs } = toy
+    const { say, jobOf, worker, ended, cluster, redis, prefix, expireLocks, jobStore } = toy
     const first = worker()
     const job = (await jobOf(await say('web:ana', 'toy change 100')))!.id
     await dying.arrived
@@ -270,6 +271,6 @@ describe.concurrent('an attacker who can write to Redis', () => {
     expect(await ended(job)).toMatchObject({ state: 'ok' })
     expect(looks).toEqual([100, 100])
     expect(cluster.sent('guestPower')).toBe(1)
-    expect(await runs.upids(job)).toEqual([upid])
+    expect(await jobStore.upids(job)).toEqual([upid])
   })
 })

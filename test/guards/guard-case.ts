@@ -193,7 +193,7 @@ export async function runJob(
 
   const { proxmox, drills, powerDevices, drains, power, restoreTests } = harness
   const context: Partial<RunContext<unknown, WorkerStrings>> = {
-    job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
+    job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveSentWrite: false },
     strings: strings.en,
     signal: new AbortController().signal,
     step: fakeSteps({

@@ -7,7 +7,7 @@ export const minuteMs = 60_000
 
 export function changedToy(testRedis: TestRedis, options: Parameters<typeof toyDispatch>[1] = {}) {
   const toy = toyDispatch(testRedis, options)
-  const { services, runs, trail } = toy
+  const { services, jobStore, trail } = toy
   const time = { ms: Date.now() }
   services.now = () => time.ms
 
@@ -25,8 +25,8 @@ export function changedToy(testRedis: TestRedis, options: Parameters<typeof toyD
     },
     /** Returns the stored job of a card, or `undefined` if none was queued. */
     async recordOf(card: string) {
-      const id = await runs.ofCard(card)
-      return id === undefined ? undefined : runs.record(id)
+      const id = await jobStore.ofCard(card)
+      return id === undefined ? undefined : jobStore.record(id)
     },
     /** Returns the audit entries, oldest first. */
     async readAudit() {

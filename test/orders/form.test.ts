@@ -123,7 +123,7 @@ test.each([
   ['', 'stopped'],
 ])('a VM with an ISO image and "%s" is %s', async (start, status) => {
   await harness.say(`vm create ${status} iso:debian-12.iso ${start}`)
-  const outcome = await runJob(harness, harness.enqueued.at(-1)!, undefined, { claim: async () => true })
+  const outcome = await runJob(harness, harness.enqueued.at(-1)!, undefined, { reserve: async () => true })
   const { vmid, node } = outcome.values!
 
   const state = await harness.proxmox.guestState({ kind: 'qemu', vmid: Number(vmid), node: String(node) })

@@ -12,12 +12,12 @@ beforeAll(async () => {
 afterAll(() => testRedis.close())
 
 test('a changed plan is asked about even if the bot removes the answered question at that moment', async () => {
-  const { services, say, click, message, jobOf, runs, toys } = toyDispatch(testRedis)
+  const { services, say, click, message, jobOf, jobStore, toys } = toyDispatch(testRedis)
   const { pendingOrders } = services
   const card = await say('web:ana', 'toy risk 100')
   const answered = await pendingOrders.find(card)
   await click('web:ana', card, 'confirm')
-  const job = await runs.record((await jobOf(card))!.id)
+  const job = await jobStore.record((await jobOf(card))!.id)
 
   // The worker has read the question just before the bot removed it.
   const find = vi.spyOn(pendingOrders, 'find').mockResolvedValueOnce(answered)

@@ -177,7 +177,7 @@ describe('a confirmation', () => {
     const first = await toy.say('web:ana', 'toy change 100')
     const second = await toy.say('web:ana', 'toy change 100')
     expect(await toy.services.pendingOrders.find(second)).toMatchObject({ kind: 'wait' })
-    await toy.runs.setView((await toy.recordOf(first))!.id, { state: 'ok', endedAt: toy.time.ms })
+    await toy.jobStore.setStatus((await toy.recordOf(first))!.id, { state: 'ok', endedAt: toy.time.ms })
     toy.grants[0] = { role: 'viewer', who: ['ana'] }
 
     await toy.dispatch.handleTimer({ event: 'end', card: second, ends: 'wait' })

@@ -22,7 +22,7 @@ const dayMs = 24 * 60 * minuteMs
 
 function waitingToy() {
   const toy = changedToy(testRedis)
-  const { services, runs, time, cluster } = toy
+  const { services, jobStore, time, cluster } = toy
   setReader(services, () => Object.assign(cluster.port(), { clusterTasks: async () => [] }))
 
   return {
@@ -35,13 +35,13 @@ function waitingToy() {
       return toy.say(...line)
     },
     async endJob(card: string, state: 'ok' | 'warning' | 'failed' | 'cancelled'): Promise<void> {
-      await runs.setView((await runs.ofCard(card))!, { state, endedAt: time.ms })
+      await jobStore.setStatus((await jobStore.ofCard(card))!, { state, endedAt: time.ms })
     },
     /** Makes a toy command count as a backup, which a later change may rely on. */
     makePrecaution: (path: string) => void Object.assign(services.catalogue.get(path)!, { file: 'backup run' }),
     async statusOf(card: string) {
       const pending = await services.pendingOrders.find(card)
-      return pending?.kind ?? (await toy.message(card))?.error?.code ?? ((await runs.ofCard(card)) && 'job')
+      return pending?.kind ?? (await toy.message(card))?.error?.code ?? ((await jobStore.ofCard(card)) && 'job')
     },
   }
 }
@@ -114,10 +114,10 @@ describe('a line that waits for a job', () => {
     ['warning', true, 'line-dropped'],
     ['failed', false, 'line-dropped'],
   ] as const)('of its block that ends as %s, after a cancel: %s, becomes: %s', async (state, isCancelled, status) => {
-    const { type, endJob, look, statusOf, jobService, runs } = waitingToy()
+    const { type, endJob, look, statusOf, jobService, jobStore } = waitingToy()
     const first = await type('web:ana', 'toy change 100', { event: 'e1' })
     const second = await type('web:ana', 'toy change 101', { event: 'e2', follows: ['e1'] })
-    if (isCancelled) await jobService.cancel((await runs.ofCard(first))!, 'web:ana')
+    if (isCancelled) await jobService.cancel((await jobStore.ofCard(first))!, 'web:ana')
 
     await endJob(first, state)
     await look()

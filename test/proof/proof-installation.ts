@@ -11,7 +11,7 @@ import { answerVolumeLists } from '../../src/cluster/storage/volume-lists.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { pause } from '../../src/core/pause.ts'
-import { Runs } from '../../src/engine/jobs/runs.ts'
+import { JobStore } from '../../src/engine/jobs/job-store.ts'
 import { takeover } from '../../src/engine/store/queues.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
 import { labBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
@@ -297,9 +297,9 @@ export class ProofInstallation {
   /** Returns the name of the worker that runs a message's job, or `undefined` if it has no job. */
   async workerOf({ message: { job } }: Listed): Promise<string | undefined> {
     if (job === undefined) return undefined
-    const runs = new Runs(this.redis, prefix, this.installation.recordCrypto)
+    const jobStore = new JobStore(this.redis, prefix, this.installation.recordCrypto)
     // Wait for the record, because the message is shown before the job is stored.
-    return (await until(() => runs.record(job), `the record of ${job}`)).worker
+    return (await until(() => jobStore.record(job), `the record of ${job}`)).worker
   }
 
   messages = (): Promise<Listed[]> => this.bot.messages(channel)

@@ -43,7 +43,7 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
   const { job: orderedId = '' } = (await proof.order(line)).message
   await until(() => jobs.queue.getJob(orderedId), `the job of ${line}`)
   // Drop the plan from the record, so that the copies run as they were requested, without being planned again.
-  const { plan: _, ...record } = (await runtime.runs.record(orderedId))!
+  const { plan: _, ...record } = (await runtime.jobStore.record(orderedId))!
   await jobs.cancel(orderedId, record.requester)
 
   // Keep the bot only if the job will ask a user to run shell commands or enter a password.
@@ -75,7 +75,7 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
 
     let isCancelled = false
     for (const deadlineMs = Date.now() + endTimeoutMs; Date.now() < deadlineMs; await sleep(checkIntervalMs)) {
-      const { endedAt, state } = await runtime.runs.view(id)
+      const { endedAt, state } = await runtime.jobStore.status(id)
       if (endedAt !== undefined) return (await readCard())!
 
       if (state !== 'running') await jobs.wakeNext(id)

@@ -67,18 +67,18 @@ export async function startWorkerProcess(options: {
 }): Promise<WorkerProcess> {
   const { config, environment, clock, storing, onFault } = options
   const runtime = await openRuntime({ ...options, name: 'proof' })
-  const { queueRedis, requestRedis, subscriber, runs, audit } = runtime
+  const { queueRedis, requestRedis, subscriber, jobStore, audit } = runtime
   for (const nodes of runtime.nodes.values()) options.prepareNodes(nodes)
   let isDead = false
   // After a kill, writes never complete, so the job's code stops there.
   const guarded = <T>(what: string, store: () => Promise<T>): Promise<T> =>
     isDead ? new Promise(() => {}) : storing(what, store)
   // Hook into the job's stored steps, and into its last three writes: its end time, audit entry and final message.
-  const { write, setView } = { write: runs.write.bind(runs), setView: runs.setView.bind(runs) }
+  const { write, setStatus } = { write: jobStore.write.bind(jobStore), setStatus: jobStore.setStatus.bind(jobStore) }
   const { put, append } = { put: runtime.outbox.put.bind(runtime.outbox), append: audit.log.append }
-  runs.write = (id, token, field, value) => guarded(field, () => write(id, token, field, value))
-  runs.setView = (id, view) =>
-    view.endedAt === undefined ? setView(id, view) : guarded('end', () => setView(id, view))
+  jobStore.write = (id, token, field, value) => guarded(field, () => write(id, token, field, value))
+  jobStore.setStatus = (id, status) =>
+    status.endedAt === undefined ? setStatus(id, status) : guarded('end', () => setStatus(id, status))
   audit.log.append = (entry) => (entry.kind === 'ended' ? guarded('entry', () => append(entry)) : append(entry))
   runtime.outbox.put = (card) => (isFinalJobCard(card) ? guarded('last card', () => put(card)) : put(card))
   guardPowerRecords(runtime, guarded)

@@ -7,10 +7,10 @@ test.each([
   ['a missing item counts as deleted', 'unknown-guest', undefined, {}],
   ['a name that looks like a typo does not', 'unknown-guest-near', undefined, undefined],
   ['an item that may be outside the pools of the user does not', 'unknown-guest', ['lab'], undefined],
-])('%s', async (_, code, pools, metGoal) => {
+])('%s', async (_, code, pools, alreadyDone) => {
   const lookup = findItemToDelete({ caller: { pools } }, ['unknown-guest'], () => {
     throw UserError.unchecked(code)
   })
 
-  await expect(lookup).rejects.toMatchObject({ code, metGoal })
+  await expect(lookup).rejects.toMatchObject({ code, alreadyDone })
 })

@@ -29,7 +29,7 @@ export default defineWorker({
   permissions: restorePermissions,
   needsRoot,
   locks: listNamingLocks,
-  hasActed: hasCreatedGuest,
+  findsOwnChange: hasCreatedGuest,
   text,
   steps: ['choose', 'create'],
   async run(context) {

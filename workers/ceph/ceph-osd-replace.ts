@@ -75,7 +75,7 @@ export default defineWorker({
     return step.finish(redundancy, { values: { osdId, node } })
   },
   async cleanUp(context, upids, results) {
-    const hasBegun = results.has('out') || context.job.mayHaveActed
+    const hasBegun = results.has('out') || context.job.mayHaveSentWrite
     const isDestroyed = results.has('destroy') || upids.some((upid) => upid.includes(':cephdestroyosd:'))
     if (context.payload.wasWorking && hasBegun && !isDestroyed) await restoreOsd(context)
   },

@@ -25,7 +25,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
-import { bestEffort, type Observed, observe, UnreadResult, unobserved } from '../../src/core/observed.ts'
+import { bestEffort, type Observed, observe, ReadBackFailed, unobserved } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
@@ -158,7 +158,7 @@ async function waitForQuorum(context: Context, rootClient: RootClient, upid: str
   const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
 
   // If the last poll got no response, we can't tell whether the cluster was created.
-  if (status?.isKnown === false) throw new UnreadResult(status)
+  if (status?.isKnown === false) throw new ReadBackFailed(status)
   if (!isQuorate) throw userError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
 }
 
@@ -170,7 +170,7 @@ async function waitForTaskEnd({ payload, proxmox, pollUntil, userError }: Contex
   }
   const exit = await pollUntil(readExit, { intervalMs: 1000, timeoutMs: bootLimitMs })
 
-  if (exit === undefined) throw new UnreadResult(unobserved('no-answer'))
+  if (exit === undefined) throw new ReadBackFailed(unobserved('no-answer'))
   if (!hasSucceeded({ exit }))
     throw userError('create-failed', { name: payload.name, first: payload.first }, { raw: exit })
 }

@@ -40,7 +40,7 @@ export default defineWorker({
     ...nodeGuardPermissions,
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
-  onCancel: 'restore',
+  onCancel: 'undo',
   // The drill only starts guests that it took down with their node.
   startsOnlyWhatRan: true,
   // Block jobs that change HA or the cluster's membership. This includes other drills, since taking down a second node

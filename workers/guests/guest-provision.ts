@@ -70,7 +70,7 @@ export default defineWorker({
     if (payload.download) locks.push(...storageDownload.locks(payload.download))
     return locks
   },
-  hasActed: hasCreatedGuest,
+  findsOwnChange: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text,
   steps: ['download', 'choose', 'create', 'resize', 'start', 'address'],

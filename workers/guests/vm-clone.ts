@@ -30,7 +30,7 @@ export default defineWorker({
     if (payload.kind === 'lxc') locks.push(`clone:${payload.source}`)
     return locks
   },
-  hasActed: hasCreatedGuest,
+  findsOwnChange: hasCreatedGuest,
   text,
   steps: ['find', 'choose', 'clone', 'check', 'onboot'],
   async run(context) {

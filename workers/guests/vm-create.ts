@@ -72,7 +72,7 @@ export default defineWorker({
   locks: listNamingLocks,
   // If Redis has lost the job's steps but the VM exists, keep the original plan. Planning again would mistake this
   // job's VM for a different one with the same name.
-  hasActed: hasCreatedGuest,
+  findsOwnChange: hasCreatedGuest,
   text,
   steps: ['drivers', 'choose', 'create', 'start', 'check'],
   async run(context) {

@@ -44,9 +44,9 @@ export default defineWorker({
   // Lock the name as well. Otherwise two concurrent jobs could create VMs with the same name without any warning.
   locks: listNamingLocks,
   // Keep the original plan if the clone already exists. Planning again would mistake the clone for a different VM with
-  // the same name, or reject the user's VMID as taken. `hasActed` is checked if Redis has lost the job's steps, and
-  // `canResume` on `job retry`.
-  hasActed: hasCreatedGuest,
+  // the same name, or reject the user's VMID as taken. `findsOwnChange` is checked if Redis has lost the job's steps,
+  // and `canResume` on `job retry`.
+  findsOwnChange: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text,
   steps: ['find', 'choose', 'clone', 'check', 'configure', 'resize', 'start', 'address'],

@@ -33,7 +33,7 @@ import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.
 import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
-import { observe, UnreadResult } from '../../src/core/observed.ts'
+import { observe, ReadBackFailed } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Verified } from '../../src/core/step-runner.ts'
@@ -178,7 +178,7 @@ async function confirmAndSaveDrafts(context: Context): Promise<Verified<'shown'>
     return readBack
   } catch (error) {
     // Proxmox has accepted the changes, so the drafts must match them even if we can't read them back.
-    if (error instanceof UnreadResult) await saveDrafts(context)
+    if (error instanceof ReadBackFailed) await saveDrafts(context)
     throw error
   }
 }
@@ -280,7 +280,7 @@ async function addGuestReport(
 
   // A job that has only saved a draft has sent no write, and a plain failed read would make it fail.
   const reading = await observe(readHa(proxmox, proxmox.pace.signal('plan')))
-  if (!reading.isKnown) throw new UnreadResult(reading)
+  if (!reading.isKnown) throw new ReadBackFailed(reading)
   const ha = reading.value
 
   const failover = await checkWrittenChanges(context, ha, payload.changes)

@@ -119,7 +119,7 @@ export default defineWorker({
     const prediction = await step.run('predict', () => predictImpact(proxmox, payload, signal))
     // Store the time before the command, so that after a crash we can tell whether the node has rebooted since. If
     // Redis has lost that step, use the signed time of the user's request instead.
-    const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
+    const readStartTime = async () => (job.mayHaveSentWrite ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
     const startTime = await step.run('predict', readStartTime, 'start-time')
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
     const outage = { context, prediction, command, guard }
@@ -142,7 +142,7 @@ export default defineWorker({
   },
   cleanUp: cleanUpAfterStop,
   /** Assumes that the command was already sent if the node is down, or has booted since the user's request. */
-  async hasActed({ payload, job, proxmox }) {
+  async findsOwnChange({ payload, job, proxmox }) {
     const { uptime, liveness } = await readNodeState(proxmox, payload.node, { isAlone: payload.lone })
     if (uptime === undefined) return !isAlive(liveness)
     return hasBootedSince(proxmox, { node: payload.node, since: job.ordered }, uptime)
@@ -160,7 +160,7 @@ export default defineWorker({
 /** Returns whether the command is still to be sent. If an earlier run may have sent it, it is too late to wait. */
 async function needsGuard(outage: Outage): Promise<boolean> {
   const { context } = outage
-  if (!context.job.mayHaveActed) return true
+  if (!context.job.mayHaveSentWrite) return true
   return !mayHaveSentCommand(context) && !(await readState(outage)).isDown
 }
 
@@ -205,7 +205,7 @@ class CommandSender {
 
   constructor(outage: Outage) {
     this.#outage = outage
-    this.#mayBeSent = outage.context.job.mayHaveActed
+    this.#mayBeSent = outage.context.job.mayHaveSentWrite
   }
 
   async sendOnce(): Promise<Delivery> {

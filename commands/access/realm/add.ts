@@ -85,13 +85,13 @@ export default defineCommand({
     })
 
     const existingRealm = realms.find((candidate) => candidate.realm === realm)
-    // The name is taken, so fail. If the realm already has the requested settings, flag the error with `withMetGoal`,
-    // so that a pasted block of commands treats this one as done.
+    // The name is taken, so fail. If the realm already has the requested settings, flag the error with
+    // `withAlreadyDone`, so that a pasted block of commands treats this one as done.
     if (existingRealm) {
       const takenError = userError('realm-taken', { realm, type: existingRealm.type })
       const stored = await bestEffort(proxmox.realmOptions(realm, { signal }), 'the refusal stands without them')
       const isSameRealm = stored !== undefined && existingRealm.type === type && hasSettings(stored, params)
-      throw isSameRealm ? takenError.withMetGoal() : takenError
+      throw isSameRealm ? takenError.withAlreadyDone() : takenError
     }
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))

@@ -19,7 +19,7 @@ export default defineCommand({
   async plan({ args, cluster, translate, services: { restoreTests }, caller, userError }) {
     const schedules = await restoreTests.schedules(cluster)
     // In a pasted block of commands, a schedule that is already gone counts as removed.
-    if (schedules.length === 0) throw userError('no-test-schedule', { cluster }).withMetGoal()
+    if (schedules.length === 0) throw userError('no-test-schedule', { cluster }).withAlreadyDone()
 
     // The argument can be a prefix of the ID, and can be omitted if there is only one schedule.
     const [schedule, ...others] = schedules.filter(({ id }) => id.startsWith(args.schedule?.trim().toLowerCase() ?? ''))

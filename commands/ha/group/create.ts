@@ -59,9 +59,9 @@ export default defineCommand({
     const existing = groups.find(name)
     if (existing) {
       const differsIn = groups.listDifferences(existing, context.args)
-      // `withMetGoal` lets a pasted block of commands treat this one as done if the existing group matches the
+      // `withAlreadyDone` lets a pasted block of commands treat this one as done if the existing group matches the
       // arguments.
-      throw context.userError('ha-group-exists', { group: name }).withMetGoal({ differsIn })
+      throw context.userError('ha-group-exists', { group: name }).withAlreadyDone({ differsIn })
     }
     // Other kinds of rule, such as "keep these guests apart", share a namespace with groups.
     if (groups.hasRule(name)) throw new UserError('ha-name-taken', { rule: name })

@@ -64,7 +64,7 @@ export default defineCommand({
     const isCloudInit = drive.kind === 'cloud-init'
     const oldFormat = formatOf(drive)
     const keepsFormat = isCloudInit || (args.format ?? oldFormat) === oldFormat
-    if (storage === oldStorage && keepsFormat) throw userError('same-storage', { disk, storage }).withMetGoal()
+    if (storage === oldStorage && keepsFormat) throw userError('same-storage', { disk, storage }).withAlreadyDone()
     const hasFormatChoice = kind === 'qemu' && !isCloudInit
     const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
 

@@ -43,7 +43,7 @@ export default defineCommand({
     if (bytes <= oldBytes) {
       const refusal = userError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
       // In a pasted block of commands, a disk that already has exactly this size counts as success.
-      throw bytes === oldBytes ? refusal.withMetGoal() : refusal
+      throw bytes === oldBytes ? refusal.withAlreadyDone() : refusal
     }
 
     const onNode = findStorageOnNode(storages, guest.node, storage)

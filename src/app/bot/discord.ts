@@ -138,7 +138,7 @@ async function connect(parts: Dependencies): Promise<DiscordConnection> {
     shortPicker: getShortPicker(parts.config),
     argumentHelp: routeArgumentHelp(help, parts.router),
     card: (key) => cards.get(key),
-    findRequester: async (job) => (await runtime.runs.record(job))?.requester,
+    findRequester: async (job) => (await runtime.jobStore.record(job))?.requester,
     note,
     prepareForm: (click) => parts.forms.prepare(click),
     cardKeys: createCardKeys((event) => recordCrypto.name(event)),

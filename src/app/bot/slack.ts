@@ -80,7 +80,7 @@ export async function openSlack(parts: {
     clients,
     pace,
     getStyle,
-    findRequester: async (job) => (await runtime.runs.record(job))?.requester,
+    findRequester: async (job) => (await runtime.jobStore.record(job))?.requester,
     refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
   })
   parts.deliver(withUndeliveredReports(sender, runtime))

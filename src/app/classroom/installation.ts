@@ -248,7 +248,7 @@ class SimulatedNodes extends KnownNodes {
 const maxCardsToEnd = 500
 
 async function endCards(
-  { runs, outbox, work }: Runtime,
+  { jobStore, outbox, work }: Runtime,
   { jobs, incidents }: DispatchServices,
   { identity }: StudentRecord,
   text: string,
@@ -262,7 +262,7 @@ async function endCards(
     jobs.list({ scheduled: true, limit: maxCardsToEnd }),
   ])
   for (const { id, title } of lists.flat()) {
-    const job = await runs.record(id)
+    const job = await jobStore.record(id)
     if (!job) continue
 
     const { card: key, target, language } = job

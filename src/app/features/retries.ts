@@ -5,7 +5,7 @@
  * is planned, confirmed and approved again in the same message, with the user who clicked as the requester.
  */
 import { UserError } from '../../core/errors.ts'
-import type { Runs } from '../../engine/jobs/runs.ts'
+import type { JobStore } from '../../engine/jobs/job-store.ts'
 import type { CardClicks } from '../../orders/events.ts'
 import { followPlan } from '../../orders/flow/execute.ts'
 import { planOrder } from '../../orders/planning.ts'
@@ -13,11 +13,11 @@ import type { Feature } from './types.ts'
 
 /** Creates the click router. It returns `undefined` for anything but a Retry click on such a job. */
 const askAgainClicks =
-  (runs: Pick<Runs, 'record'>): CardClicks =>
+  (jobStore: Pick<JobStore, 'record'>): CardClicks =>
   async (clicked, _locale, services) => {
     if (clicked.action !== 'retry') return undefined
     const job = await services.jobs.ofCard(clicked.card)
-    const record = job && (await runs.record(job.id))
+    const record = job && (await jobStore.record(job.id))
     // A cumulative change, such as growing a disk, may have been applied, and nothing may ask before it is repeated.
     if (!job || !record || record.isCumulative) return undefined
     if (!record.isConfirmed && record.approvedBy.length === 0) return undefined
@@ -41,4 +41,4 @@ const askAgainClicks =
     }
   }
 
-export const retriesFeature = { clicks: ({ runs }) => askAgainClicks(runs) } satisfies Feature
+export const retriesFeature = { clicks: ({ jobStore }) => askAgainClicks(jobStore) } satisfies Feature

@@ -93,7 +93,7 @@ export function openScheduleServices<Ordered extends ScheduleTimes>(runtime: Run
      * from it, so retrying the job doesn't add a second schedule.
      */
     async addSchedule(job: string, ordered: Ordered): Promise<Ordered & Schedule> {
-      const record = await runtime.runs.record(wholeJobId(job))
+      const record = await runtime.jobStore.record(wholeJobId(job))
       if (!record) throw new Error(`${job} is not a job of this installation`)
 
       const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } = record
@@ -113,7 +113,7 @@ export function startScheduler<S extends Schedule>(
   runtime: Runtime,
   { kind, loop, config, jobs, cards, now, planRun }: SchedulerOptions<S>,
 ): ScheduleManager<S> {
-  const { audit, report, runs, recordCrypto } = runtime
+  const { audit, report, jobStore, recordCrypto } = runtime
   const oncall = openOncall(runtime)
   // Read-only clients whose results include what the cluster watcher knows, such as lost storages.
   const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
@@ -135,7 +135,7 @@ export function startScheduler<S extends Schedule>(
     async start(schedule, at, { job }) {
       const { id } = job
       // The job exists already if we queued it before a crash.
-      if (await runs.record(id)) return true
+      if (await jobStore.record(id)) return true
 
       // If the job is in the audit trail but has no record, give up rather than risk running it twice.
       const orderEntries = await audit.trail.list((record) => record.kind === 'ordered' && record.job === id, 1)

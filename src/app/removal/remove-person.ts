@@ -120,7 +120,7 @@ export class PersonRemoval {
   /** Cancels the jobs that the person requested or approved, unless they have begun. */
   async #cancelJobs(): Promise<{ cancelledCount: number; runningJobs: string[] }> {
     const { jobs } = this.#services
-    const { runs } = this.#runtime
+    const { jobStore } = this.#runtime
     // Search the job list, because `work` has neither the scheduled jobs nor who approved a job.
     const scheduled = await jobs.list({ scheduled: true, limit: maxListedCount })
     const live = await jobs.list({ live: true, limit: maxListedCount })
@@ -128,10 +128,10 @@ export class PersonRemoval {
     let cancelledCount = 0
     const runningJobs: string[] = []
     for (const id of new Set([...scheduled, ...live].map((job) => job.id))) {
-      const record = await runs.record(id)
+      const record = await jobStore.record(id)
       if (!record || !this.#hasDecided(record)) continue
 
-      if (await runs.hasBegun(id)) runningJobs.push(id)
+      if (await jobStore.hasStoredProgress(id)) runningJobs.push(id)
       else if ((await jobs.cancel(id, this.#admin)) !== 'ended') cancelledCount++
     }
     return { cancelledCount, runningJobs }

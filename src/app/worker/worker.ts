@@ -183,7 +183,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     locks: runtime.locks,
     work: runtime.work,
     ports: {
-      runs: runtime.runs,
+      jobStore: runtime.jobStore,
       takeoverMs: environment.takeoverMs,
       tempo: options.tempo,
       actedJobs: runtime.actedJobs,

@@ -59,7 +59,7 @@ export const createPermissions: Permission[] = [
 /** The job context of any worker that has these steps. */
 export type WithSteps<Step extends string, Payload = unknown> = Pick<
   RunContext<Payload, { steps: Record<Step, string>; done: string }>,
-  'payload' | 'job' | 'proxmox' | 'step' | 'pollUntil' | 'claim' | 'addCardFields'
+  'payload' | 'job' | 'proxmox' | 'step' | 'pollUntil' | 'reserve' | 'addCardFields'
 >
 
 /**

@@ -26,8 +26,8 @@ export type PowerAction = keyof typeof stateAfter
 const vmOnlyActions: readonly PowerAction[] = ['reset', 'suspend', 'resume']
 
 /**
- * Throws a `UserError` if Proxmox would reject the action, or would return OK and do nothing. `withMetGoal` marks the
- * errors where the guest is already in the requested state, so that a batch of commands treats them as done.
+ * Throws a `UserError` if Proxmox would reject the action, or would return OK and do nothing. `withAlreadyDone` marks
+ * the errors where the guest is already in the requested state, so that a batch of commands treats them as done.
  */
 export function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: GuestCondition): void {
   const { guest, state, config, called } = facts
@@ -46,12 +46,12 @@ export function refuseImpossible(action: PowerAction, facts: GuestFacts, conditi
     const refusal = new UserError('not-running', { vmid })
     if (!isStop) throw refusal
     // Mark a stop or shutdown as already done, so that a batch of commands continues.
-    if (!mayHaStart(guest.haState)) throw refusal.withMetGoal()
+    if (!mayHaStart(guest.haState)) throw refusal.withAlreadyDone()
     if (!state.haManaged) throw refusal
   }
   // Reject every action except `stop`, `reset` and `resume` if the guest is paused, or frozen by an I/O error.
   // Pausing a guest that is already paused counts as done.
-  if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withMetGoal()
+  if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withAlreadyDone()
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
@@ -74,7 +74,7 @@ function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFa
   const { status } = state
   if (condition === 'stopped' || condition === 'unknown') return
 
-  if (condition === 'works') throw new UserError('already-running', { vmid }).withMetGoal()
+  if (condition === 'works') throw new UserError('already-running', { vmid }).withAlreadyDone()
   if (condition === 'halted') throw powerError('is-halted', { name, vmid, status })
   if (condition === 'start-failed') throw powerError('start-left-process', { name, vmid })
   if (condition === 'starting' && action === 'start') throw powerError('is-starting', { name, vmid })

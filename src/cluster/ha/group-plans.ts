@@ -151,8 +151,8 @@ export class HaGroups {
 
     const update = await this.#computeUpdate(group, listedGuests, args)
     const isUnchanged = update.changes.length === 0 && group.nofailback === currentGroup.nofailback
-    // `withMetGoal` lets a pasted block of commands treat this error as "already done".
-    if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name }).withMetGoal()
+    // `withAlreadyDone` lets a pasted block of commands treat this error as "already done".
+    if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name }).withAlreadyDone()
     refuseLossOfMeaning(update.changes)
     refuseConflicts(this.snapshot, update.changes, group.name)
 

@@ -191,7 +191,7 @@ function checkManagerAccepts(snapshot: HaSnapshot, guest: ManagedGuest, node: st
   if (!entry || entry.state === 'queued') throw new UserError('ha-still-queued', values)
   if (entry.crmState === 'error') throw new UserError('ha-error-first', values)
   if (guest.resource.state === 'ignored') throw new UserError('ha-is-ignored', values)
-  if (entry.node === node) throw new UserError('ha-already-there', values).withMetGoal()
+  if (entry.node === node) throw new UserError('ha-already-there', values).withAlreadyDone()
 
   const intake = judgeIntake(snapshot, node)
   if (intake === 'maintenance') throw new UserError('ha-in-maintenance', values)

@@ -141,7 +141,7 @@ function computeChanges(
 
   const newSettings = { kind, sids, nodes: [], strict: false }
   const changes = withoutUnchanged([{ what: 'rule', id: rule, was: currentSettings, to: newSettings }])
-  if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withMetGoal()
+  if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withAlreadyDone()
 
   return changes
 }

@@ -66,6 +66,6 @@ async function findOrSendRequest(
 
   const { id: job, requester: person, language, target, card, thread = card } = run.record
   const { handle } = await secrets.request({ purpose, label, job, step, person, language, target, thread })
-  await run.ports.runs.write(job, run.token, field, { result: handle })
+  await run.ports.jobStore.write(job, run.token, field, { result: handle })
   return handle
 }

@@ -13,9 +13,9 @@ import { setMaxListeners } from 'node:events'
 import { Cancelled } from '../../core/errors.ts'
 import type { CancelCourse } from '../../core/services.ts'
 import { steadyNow } from '../../core/time.ts'
-import { type JobRequest, mustRestore, type Worker } from '../../core/worker.ts'
+import { type JobRequest, mustUndo, type Worker } from '../../core/worker.ts'
+import type { StoredJob } from './job-store.ts'
 import { listWrites, parseStep } from './journal.ts'
-import type { StoredRun } from './runs.ts'
 
 /** The part number that stands for the job as a whole. Its child jobs are numbered from 1. */
 export const wholeJob = 0
@@ -34,7 +34,7 @@ export class Cancellation {
   readonly #interrupters: (() => void)[] = []
   #hasCutShort = false
 
-  constructor(id: string, stored: StoredRun) {
+  constructor(id: string, stored: StoredJob) {
     this.#error = new Cancelled(id)
     // Lift the listener limit, because a job on many guests adds a listener for each task.
     setMaxListeners(0, this.signal)
@@ -138,8 +138,8 @@ export function isStoppable(job: JobRequest, { step, upid }: { step: string; upi
 }
 
 /** Predicts from the job's latest write what cancelling will do, so that we can tell the user what to expect. */
-export function predictCourse(job: JobRequest, stored: StoredRun): CancelCourse {
-  if (stored.hasBegun && mustRestore(job)) return 'restoring'
+export function predictCourse(job: JobRequest, stored: StoredJob): CancelCourse {
+  if (stored.hasStoredProgress && mustUndo(job)) return 'restoring'
 
   const latest = listWrites(stored).at(-1)
   // There is nothing to wait for if nothing was sent, or if the latest change was left to a user (`noted`).

@@ -9,7 +9,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { steadyNow } from '../../core/time.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
-import type { Runs } from './runs.ts'
+import type { JobStore } from './job-store.ts'
 
 /** How long a finished job is still listed. */
 const keepEndedMs = 60_000
@@ -23,15 +23,15 @@ const rereadJobCount = 3
 const rereadIntervalMs = 1000
 
 export class CurrentJobs {
-  readonly #runs: Runs
+  readonly #jobStore: JobStore
   readonly #readJob: (id: string) => Promise<OwnJob | undefined>
   #jobs: OwnJob[] = []
   #rereadAtMs = 0
   #currentRefresh: Promise<unknown> = Promise.resolve()
   #nextRefresh: Promise<OwnJob[]> | undefined
 
-  constructor(runs: Runs, readJob: (id: string) => Promise<OwnJob | undefined>) {
-    this.#runs = runs
+  constructor(jobStore: JobStore, readJob: (id: string) => Promise<OwnJob | undefined>) {
+    this.#jobStore = jobStore
     this.#readJob = readJob
   }
 
@@ -50,7 +50,10 @@ export class CurrentJobs {
   }
 
   async #read(): Promise<OwnJob[]> {
-    const [queuedIds, newestIds] = await Promise.all([this.#runs.queue.queuedIds(), this.#runs.ids(newestJobCount)])
+    const [queuedIds, newestIds] = await Promise.all([
+      this.#jobStore.queue.queuedIds(),
+      this.#jobStore.ids(newestJobCount),
+    ])
     const queued = new Set(queuedIds)
     const sinceMs = Date.now() - keepEndedMs
     const isCurrent = ({ id, createdAt, endedAt = createdAt }: OwnJob): boolean => queued.has(id) || endedAt > sinceMs

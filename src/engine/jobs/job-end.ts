@@ -13,12 +13,12 @@ import type { Identity } from '../../core/roles.ts'
 import { notifyOfResult, unwatchedAfterMs } from '../../orders/notify.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { wholeJob } from './cancellation.ts'
-import { buildJobCard, buildJobView, explainError } from './job-card.ts'
+import { buildJobCard, buildJobStatus, explainError } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState, JobState } from './job-state.ts'
+import type { JobRecord } from './job-store.ts'
 import { describeUnknownLeftovers } from './leftovers.ts'
 import type { Run } from './run.ts'
-import type { JobRecord } from './runs.ts'
 
 type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 'log' | 'ports' | 'report'>
 
@@ -52,7 +52,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
       break
     }
     case 'cancelled': {
-      const by = await ports.runs.read<Identity>(id, 'cancel')
+      const by = await ports.jobStore.read<Identity>(id, 'cancel')
       // Stop or wait for the remaining tasks. Those whose result stays unknown are listed with the leftovers.
       const problems = (await run.tasks.settleAll()).map((error) => describeUnknownLeftovers(error, run.scope))
       await cleanUp(run, dependencies)
@@ -66,7 +66,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
     case 'plan-changed':
       // Leave the card alone. It now shows the order's next job, or a new request for confirmation or approval.
       await auditEnd(run, { result: 'plan-changed' }, dependencies)
-      await ports.runs.setView(id, { state: 'cancelled', endedAt: ports.now() }, run.scope.token)
+      await ports.jobStore.setStatus(id, { state: 'cancelled', endedAt: ports.now() }, run.scope.token)
       break
     case 'ended-before':
       log.error({ job: id, state: state.as }, 'an ended job was queued again; it was not run')
@@ -112,7 +112,7 @@ async function auditEnd(
   { ports, report }: Dependencies,
 ): Promise<void> {
   const { id } = run.record
-  const upids = await ports.runs.upids(id)
+  const upids = await ports.jobStore.upids(id)
   await run.writes.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
 }
 
@@ -149,15 +149,15 @@ export async function showState(
   }
 
   const progress = card.progress && { progress: card.progress }
-  const view = { ...progress, ...buildJobView(state, ports.now()) }
-  const { endedAt, ...outcome } = view
-  const hasReconnected = watchReconnect(ports.runs.redis)
+  const status = { ...progress, ...buildJobStatus(state, ports.now()) }
+  const { endedAt, ...outcome } = status
+  const hasReconnected = watchReconnect(ports.jobStore.redis)
 
   // Store the result before publishing the card, because users react to the card immediately. Store `endedAt` last, so
   // that the card is published again if we crash before then.
-  if (endedAt !== undefined) await ports.runs.setView(record.id, outcome, run.scope.token)
+  if (endedAt !== undefined) await ports.jobStore.setStatus(record.id, outcome, run.scope.token)
   await publishCard()
-  await ports.runs.setView(record.id, view, run.scope.token)
+  await ports.jobStore.setStatus(record.id, status, run.scope.token)
 
   // If we had to reconnect, Redis may have lost the card but stored `endedAt`, and nothing would show the result later.
   if (hasReconnected()) await publishCard()

@@ -27,14 +27,14 @@ import type { EndedJobs } from './ended-jobs.ts'
 import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
+import { type JobRecord, readyAtOf } from './job-store.ts'
 import type { Blocker } from './locking/acquire-locks.ts'
 import { RunLocks } from './locking/run-locks.ts'
 import type { Locks } from './locks.ts'
 import { cancelIfOverruled, stopOverruledTasks } from './overrule.ts'
-import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
+import { hasWriteOnRecord, type Planning, planAgain } from './plan-again.ts'
 import { Run } from './run.ts'
 import { RunningJobs } from './running-jobs.ts'
-import { type JobRecord, readyAtOf } from './runs.ts'
 import type { RedisTrackedTasks } from './tracked-tasks.ts'
 import { failUnknownJob } from './unknown-job.ts'
 import { AlreadyEnded } from './writes/leased-sender.ts'
@@ -164,7 +164,7 @@ export class JobRunner {
   /** Loads the job's stored state, and creates a `Run` for it if this process can work on the job now. */
   async #open({ id, attemptsMade }: QueuedJob, token: string): Promise<OpenedJob> {
     const { auditedEnds, catalogue, log, ports } = this.#options
-    const [loaded] = await Promise.allSettled([Promise.all([ports.runs.open(id), auditedEnds?.catchUp()])])
+    const [loaded] = await Promise.allSettled([Promise.all([ports.jobStore.open(id), auditedEnds?.catchUp()])])
     if (loaded.status === 'rejected') {
       // Redis didn't respond. Postpone instead of throwing, because this shouldn't use up one of the job's attempts.
       log.error({ job: id, error: String(loaded.reason) }, 'a job could not be read; it is tried again')
@@ -178,10 +178,10 @@ export class JobRunner {
     if (stored.hasEnded) return { kind: 'ended' }
 
     // If a scheduled job was woken up early, keep it waiting, unless it was woken up to be cancelled.
-    const isEarly = isBeforeDue(record, ports.now()) && (await ports.runs.read(id, 'cancel')) === undefined
+    const isEarly = isBeforeDue(record, ports.now()) && (await ports.jobStore.read(id, 'cancel')) === undefined
     if (isEarly) return { kind: 'not-yet', delayMs: readyAtOf(record) - ports.now() }
     // If the job was scheduled and is now due, move it from the list of scheduled jobs to the regular list.
-    await ports.runs.unschedule(record, ports.now())
+    await ports.jobStore.unschedule(record, ports.now())
 
     const worker = catalogue.worker(record.worker)
     if (!worker) {
@@ -195,8 +195,8 @@ export class JobRunner {
     const proxmox = () => this.#options.proxmox(record.cluster)
     const trackedTasks = this.#options.trackedTasks(record.cluster)
     // Also check this host's own list of the jobs that have sent a change, in case Redis has lost the stored steps.
-    const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
-    const locks = new RunLocks(record, stored, { ...this.#options, runs: ports.runs })
+    const isResumed = stored.hasStoredProgress || (await hasWriteOnRecord(id, ports))
+    const locks = new RunLocks(record, stored, { ...this.#options, jobStore: ports.jobStore })
 
     const attempt = attemptsMade + 1
     const run = new Run({
@@ -205,7 +205,7 @@ export class JobRunner {
       worker,
       attempt,
       endedInAudit,
-      hasBegun,
+      isResumed,
       proxmox,
       trackedTasks,
       locks,
@@ -218,7 +218,7 @@ export class JobRunner {
 
   /** Checks whether the job can run now and acquires its locks. Returns the result as an event for `transition`. */
   async #prepare(run: Run): Promise<JobEvent> {
-    const { hasBegun, locks, record, worker } = run.scope
+    const { isResumed, locks, record, worker } = run.scope
     const { endedJobs, jobs, ports } = this.#options
 
     // Skip finished jobs. Anyone with write access to Redis can requeue one, but can't change this host's file.
@@ -231,7 +231,7 @@ export class JobRunner {
       return { type: 'needs-root' }
     }
 
-    const blocker = await locks.acquireAll({ hasBegun })
+    const blocker = await locks.acquireAll({ isResumed })
     return blocker ? this.#handleBlocked(run, blocker) : { type: 'locks-acquired' }
   }
 
@@ -240,15 +240,15 @@ export class JobRunner {
    * must undo its change, or if it was cancelled after sending a change.
    */
   async #handleBlocked(run: Run, blocker: Blocker): Promise<JobEvent> {
-    if (await run.mustRestore()) {
-      // Run the job so that it can restore immediately. For example, a drill's locks may have expired while no worker
+    if (await run.mustUndo()) {
+      // Run the job so that it can undo its change now. For example, a drill's locks may have expired while no worker
       // process was running, and the node that it powered off can't wait.
       run.askToStop('lock-lost')
       return { type: 'locks-acquired' }
     }
 
     // A cancelled job only needs to follow up on the changes that it has already sent. If there are none, it ends here.
-    const cancelledBy = await this.#options.ports.runs.read(run.record.id, 'cancel')
+    const cancelledBy = await this.#options.ports.jobStore.read(run.record.id, 'cancel')
     if (cancelledBy) return { type: run.cancellation.hasSent(wholeJob) ? 'locks-acquired' : 'cancelled' }
 
     // If this job is a forced stop and a shutdown job holds the guest's lock, cancel the shutdown.
@@ -314,7 +314,7 @@ export class JobRunner {
       () => true,
       () => false,
     )
-    if (wasReturned) await this.#options.ports.runs.resetStarts(job.id)
+    if (wasReturned) await this.#options.ports.jobStore.resetStarts(job.id)
 
     // If Redis is unreachable, BullMQ requeues the job itself once the lease has expired.
     this.#options.log.info({ job: job.id }, wasReturned ? 'returned to the queue' : 'no longer the job of this process')

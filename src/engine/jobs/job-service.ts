@@ -2,7 +2,7 @@
  * Queues jobs and implements the operations that users can perform on them: list, show, cancel and retry. The jobs are
  * executed by `JobRunner`.
  *
- * A BullMQ entry only holds the job's ID and worker name. The job itself is a signed record in the `Runs` store. Its ID
+ * A BullMQ entry only holds the job's ID and worker name. The job itself is a signed record in the `JobStore`. Its ID
  * is derived from the order (the user's request), so a chat event that is delivered twice only queues one job.
  *
  * A retry is a new job with an ID such as `ID-r1`, which takes over the failed job's card. A job can't be retried if it
@@ -14,12 +14,12 @@ import { approvalClasses } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { Enqueue } from '../../core/order.ts'
+import { type Enqueue, retryNumberOf } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { CancelCourse, JobFilter, Jobs } from '../../core/services.ts'
-import { type JobView, mustRestore } from '../../core/worker.ts'
+import { type JobView, mustUndo } from '../../core/worker.ts'
 import { notifyOfResult } from '../../orders/notify.ts'
 import { describeQueuedJob, isBeforeDue, withoutDueField } from '../../orders/schedule.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -29,10 +29,19 @@ import type { Redis } from '../store/redis.ts'
 import { predictCourse } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { maxJobAttempts } from './job-state.ts'
+import {
+  firstJobOf,
+  isUrgent,
+  type JobRecord,
+  type JobStatus,
+  type JobStore,
+  jobCard,
+  lockRankOf,
+  readyAtOf,
+} from './job-store.ts'
 import { isJournalComplete } from './journal.ts'
 import { isGuestLock } from './locking/run-locks.ts'
 import { type Locks, listJobLocks } from './locks.ts'
-import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, readyAtOf, type View } from './runs.ts'
 
 export const jobsQueue = 'jobs'
 
@@ -48,7 +57,7 @@ const presentEntry: RecordState = { revision: 0 }
 interface Options {
   redis: Redis
   prefix: string
-  runs: Runs
+  jobStore: JobStore
   locks: Locks
   outbox: Outbox
   /** This host's file of finished jobs. It stops a cancelled job from running if someone puts it back into Redis. */
@@ -71,7 +80,7 @@ export class JobService implements Jobs {
     this.#options = options
     // Register with the Redis record monitor, which reports a job whose queue entry has disappeared. No worker process
     // would ever run such a job.
-    this.#watchQueueEntry = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
+    this.#watchQueueEntry = options.jobStore.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: maxJobAttempts,
       // BullMQ doesn't know this backoff type, so it calls the custom `backoffStrategy` in job-runner.ts.
@@ -85,14 +94,14 @@ export class JobService implements Jobs {
    * Stores the job and then queues it. Both writes are idempotent, so the caller can safely repeat this after a crash.
    */
   enqueue: Enqueue = async (job) => {
-    const { nameOf, now, outbox, runs } = this.#options
+    const { nameOf, now, outbox, jobStore } = this.#options
     const record: JobRecord = { requesterName: nameOf(job.requester), ...job, createdAt: now() }
-    const added = await runs.create(record)
+    const added = await jobStore.create(record)
 
-    const stored = (await runs.record(job.id)) ?? record
-    const view = await runs.view(job.id)
+    const stored = (await jobStore.record(job.id)) ?? record
+    const status = await jobStore.status(job.id)
     // Queue the job even if it was already stored, because we may have crashed between storing and queueing it.
-    if (view.endedAt === undefined) {
+    if (status.endedAt === undefined) {
       // Hide the button that started the job before queueing, so that a job that fails immediately can restore it.
       if (stored.pressed) await outbox.hideButton?.(stored.pressed)
       await this.#addToQueue(stored)
@@ -123,11 +132,11 @@ export class JobService implements Jobs {
    * that the job is no longer queued although it hasn't finished or been cancelled.
    */
   async #readQueueEntry(id: string): Promise<RecordState | undefined> {
-    const { runs } = this.#options
+    const { jobStore } = this.#options
     if (await this.isQueued(id)) return presentEntry
 
-    const view = await runs.view(id)
-    const isOver = view.endedAt !== undefined || (await runs.read(id, 'cancel')) !== undefined
+    const status = await jobStore.status(id)
+    const isOver = status.endedAt !== undefined || (await jobStore.read(id, 'cancel')) !== undefined
     return isOver ? { ...presentEntry, mayBeDeleted: true } : undefined
   }
 
@@ -184,11 +193,11 @@ export class JobService implements Jobs {
 
   /** Returns the records that the filter chooses from: those of the scheduled jobs, the queued ones or all jobs. */
   async #readRecords(filter: JobFilter): Promise<Iterable<JobRecord> | AsyncIterable<JobRecord>> {
-    const { runs } = this.#options
-    if (filter.scheduled) return runs.scheduled()
+    const { jobStore } = this.#options
+    if (filter.scheduled) return jobStore.scheduled()
 
-    const ids = filter.live ? await this.#listQueuedIds() : await runs.ids()
-    return runs.records(ids)
+    const ids = filter.live ? await this.#listQueuedIds() : await jobStore.ids()
+    return jobStore.records(ids)
   }
 
   /**
@@ -196,9 +205,9 @@ export class JobService implements Jobs {
    * the index of all jobs.
    */
   async #listQueuedIds(): Promise<string[]> {
-    const { runs } = this.#options
-    const queued = new Set(await runs.queue.queuedIds())
-    const newestFirst = await runs.ids()
+    const { jobStore } = this.#options
+    const queued = new Set(await jobStore.queue.queuedIds())
+    const newestFirst = await jobStore.ids()
     return newestFirst.filter((id) => queued.has(id))
   }
 
@@ -206,17 +215,17 @@ export class JobService implements Jobs {
    * Returns a job's current state, including its locks and Proxmox task IDs, or `undefined` if there is no such job.
    */
   async get(id: string): Promise<JobView | undefined> {
-    const { runs } = this.#options
-    const { record, view, guestProgress } = await runs.summary(id)
+    const { jobStore } = this.#options
+    const { record, status, guestProgress } = await jobStore.summary(id)
     if (!record) return undefined
 
-    const job = this.#describe(record, view)
+    const job = this.#describe(record, status)
     const needsLocks = job.endedAt === undefined && !job.isScheduled
     if (needsLocks) {
       const names = this.#listCurrentLocks(record, guestProgress?.current)
       job.locks = await Promise.all(names.map((name) => this.#describeLock(name)))
     }
-    job.upids = await runs.upids(id)
+    job.upids = await jobStore.upids(id)
     return job
   }
 
@@ -232,12 +241,12 @@ export class JobService implements Jobs {
     return names.filter((name) => !isGuestLock(name) || currentGuestLocks.includes(name))
   }
 
-  #describe(record: JobRecord, view: View): JobView {
+  #describe(record: JobRecord, status: JobStatus): JobView {
     const { id, worker, title, cluster, node, requester, within, createdAt, dueAtMs } = record
-    const job: JobView = { id, worker, title, cluster, node, requester, createdAt, ...view, upids: [], locks: [] }
+    const job: JobView = { id, worker, title, cluster, node, requester, createdAt, ...status, upids: [], locks: [] }
     if (within !== undefined) job.within = within
     if (dueAtMs !== undefined) job.dueAtMs = dueAtMs
-    if (view.state === 'queued' && isBeforeDue(record, this.#options.now())) job.isScheduled = true
+    if (status.state === 'queued' && isBeforeDue(record, this.#options.now())) job.isScheduled = true
     return job
   }
 
@@ -246,26 +255,26 @@ export class JobService implements Jobs {
    * into a lock, so we only include the owner if it's a job with a signed record.
    */
   async #describeLock(name: string): Promise<{ name: string; owner?: string }> {
-    const { locks, runs } = this.#options
+    const { locks, jobStore } = this.#options
     const owner = await locks.holderOf(name)
     if (owner === undefined) return { name }
 
-    const ownerRecord = await runs.record(owner)
+    const ownerRecord = await jobStore.record(owner)
     return ownerRecord ? { name, owner } : { name }
   }
 
   async ofCard(card: string): Promise<JobView | undefined> {
-    const id = await this.#options.runs.ofCard(card)
+    const id = await this.#options.jobStore.ofCard(card)
     return id === undefined ? undefined : this.get(id)
   }
 
   /** Returns the last `limit` log lines of the job's Proxmox tasks, with secrets redacted. */
   async log(id: string, limit: number): Promise<string[]> {
-    const { runs } = this.#options
-    const record = await runs.record(id)
+    const { jobStore } = this.#options
+    const record = await jobStore.record(id)
     if (!record) return []
 
-    const upids = await runs.upids(id)
+    const upids = await jobStore.upids(id)
     const logs = await Promise.all(upids.map((upid) => this.#readTaskLog(record, upid, limit)))
     return logs.flat().slice(-limit).map(redact)
   }
@@ -278,7 +287,7 @@ export class JobService implements Jobs {
     try {
       return await this.#options.taskLog(cluster, upid, maxLines)
     } catch (error) {
-      const saved = await this.#options.runs.read<string[]>(id, `log:${upid}`)
+      const saved = await this.#options.jobStore.read<string[]>(id, `log:${upid}`)
       if (saved === undefined) throw error
       return saved
     }
@@ -289,16 +298,16 @@ export class JobService implements Jobs {
    * doesn't exist. Otherwise we can only ask the job to stop, and the result says how it will respond.
    */
   async cancel(id: string, by: Identity): Promise<'left-queue' | 'ended' | CancelCourse> {
-    const { runs } = this.#options
-    const record = await runs.record(id)
-    const view = await runs.view(id)
-    if (!record || view.endedAt !== undefined) return 'ended'
+    const { jobStore } = this.#options
+    const record = await jobStore.record(id)
+    const status = await jobStore.status(id)
+    if (!record || status.endedAt !== undefined) return 'ended'
 
     const reaction = await this.#predictReactionToCancel(record)
     await this.#recordCancellation(record, by)
 
-    const hasBegun = await runs.hasBegun(id)
-    if (!hasBegun && (await this.#removeFromQueue(id))) {
+    const hasStoredProgress = await jobStore.hasStoredProgress(id)
+    if (!hasStoredProgress && (await this.#removeFromQueue(id))) {
       await this.#endBeforeStart(record, by)
       return 'left-queue'
     }
@@ -308,34 +317,34 @@ export class JobService implements Jobs {
     return reaction
   }
 
-  /** Returns whether a job that is asked to stop will do so, finish its change or restore what it changed. */
+  /** Returns whether a job that is asked to stop will do so, finish its change or undo what it changed. */
   async #predictReactionToCancel(record: JobRecord): Promise<CancelCourse> {
-    const { runs, catalogue } = this.#options
+    const { jobStore, catalogue } = this.#options
     const worker = catalogue.worker(record.worker)
     if (!worker) return 'stopping'
 
-    return predictCourse({ worker, payload: record.payload }, await runs.open(record.id))
+    return predictCourse({ worker, payload: record.payload }, await jobStore.open(record.id))
   }
 
   /** Stores the request to cancel, and adds it to the audit trail. */
   async #recordCancellation(record: JobRecord, by: Identity): Promise<void> {
-    const { runs, audit, catalogue } = this.#options
+    const { jobStore, audit, catalogue } = this.#options
     const { id, cluster, path, target, card, payload } = record
     const auditFields = { who: by, target, cluster, card, path, job: id }
 
     const worker = catalogue.worker(record.worker)
-    const mustUndoItsChange = worker !== undefined && mustRestore({ worker, payload })
+    const mustUndoItsChange = worker !== undefined && mustUndo({ worker, payload })
     if (!mustUndoItsChange) {
       await audit({ kind: 'cancelled', ...auditFields })
-      await runs.askToCancel(id, by)
+      await jobStore.askToCancel(id, by)
       return
     }
 
-    // Store the request before checking `hasBegun`, so that a job that starts at this very moment will see it.
-    await runs.askToCancel(id, by)
+    // Store the request before checking `hasStoredProgress`, so that a job that starts at this very moment will see it.
+    await jobStore.askToCancel(id, by)
     // After a `cancelled` audit entry, a job may only stop and clean up. A running drill still has to power its node
     // back on, so record the cancellation as `asked` instead.
-    if (await runs.hasBegun(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...auditFields })
+    if (await jobStore.hasStoredProgress(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...auditFields })
     else await audit({ kind: 'cancelled', ...auditFields })
   }
 
@@ -356,10 +365,10 @@ export class JobService implements Jobs {
 
   /** Marks a job that was cancelled before it started as finished, releases its locks and updates its card. */
   async #endBeforeStart(record: JobRecord, by: Identity): Promise<void> {
-    const { ended, now, outbox, runs } = this.#options
+    const { ended, now, outbox, jobStore } = this.#options
     await this.releaseLocks(record)
-    await runs.unschedule(record, now())
-    await runs.setView(record.id, { state: 'cancelled', endedAt: now() })
+    await jobStore.unschedule(record, now())
+    await jobStore.setStatus(record.id, { state: 'cancelled', endedAt: now() })
     await ended?.add(record.id, 'cancelled')
 
     const message = await this.#describeCancelledJob(record, by)
@@ -372,11 +381,11 @@ export class JobService implements Jobs {
   }
 
   async #describeCancelledJob(record: JobRecord, by: Identity): Promise<Message> {
-    const { nameOf, runs, strings } = this.#options
+    const { nameOf, jobStore, strings } = this.#options
     const { common } = strings[record.language]
 
-    // If Redis has lost data, the job may have run after all, so the card mustn't claim that nothing was done.
-    const isCertain = isJournalComplete(await runs.open(record.id))
+    // If Redis has lost data, the job may have run after all, so the card mustn't say that nothing was done.
+    const isCertain = isJournalComplete(await jobStore.open(record.id))
     const outcomeText = isCertain ? common.takenFromQueue : `${common.journalLost}.`
     return {
       title: interpolate(common.droppedTitle, { title: record.title }),
@@ -394,19 +403,19 @@ export class JobService implements Jobs {
    * @throws UserError `decide-again` if the user has to issue the command again instead
    */
   async retry(id: string, by: Identity, eventId?: string): Promise<{ id: string } | undefined> {
-    const { runs } = this.#options
+    const { jobStore } = this.#options
     const record = await this.#findNewestRetry(id)
     if (!record) return undefined
 
-    const { state } = await runs.view(record.id)
+    const { state } = await jobStore.status(record.id)
     // Callers report `undefined` as the `not-ended` error. A job that finished with a warning can't be retried either.
     if (state !== 'failed' && state !== 'cancelled') return undefined
     if (this.#mustBeTypedAgain(record, state)) throw new UserError('decide-again', { line: record.line })
 
     const retry = this.#createRetry(record, by)
     if (eventId !== undefined) {
-      // Each event can claim one retry ID. If it has claimed a different one, it has already started an earlier retry.
-      const isFirstDelivery = await runs.claim(record.cluster, `retry:${eventId}`, retry.id)
+      // Each event can reserve one retry ID. If it has reserved another, it has already started an earlier retry.
+      const isFirstDelivery = await jobStore.reserve(record.cluster, `retry:${eventId}`, retry.id)
       if (!isFirstDelivery) return { id: record.id }
     }
 
@@ -426,12 +435,12 @@ export class JobService implements Jobs {
 
   /** Returns the job's latest retry, or the job itself if it has none. They share one card, which the newest owns. */
   async #findNewestRetry(id: string): Promise<JobRecord | undefined> {
-    const { runs } = this.#options
-    const record = await runs.record(id)
+    const { jobStore } = this.#options
+    const record = await jobStore.record(id)
     if (!record) return undefined
 
-    const newestId = await runs.ofCard(record.card)
-    return newestId === undefined ? record : runs.record(newestId)
+    const newestId = await jobStore.ofCard(record.card)
+    return newestId === undefined ? record : jobStore.record(newestId)
   }
 
   /** Returns whether the user has to issue the command again instead of retrying the job. */
@@ -458,7 +467,7 @@ export class JobService implements Jobs {
     fields.push({ name: decision, value: interpolate(retriedBy, { who: requesterName }) })
 
     // Derive the ID from the retry's number, so that two simultaneous clicks produce the same ID and only one job.
-    const retryNumber = (record.run ?? 0) + 1
+    const retryNumber = retryNumberOf(record) + 1
     const { dueAtMs: _dueAtMs, ...unscheduled } = record
     return {
       ...unscheduled,

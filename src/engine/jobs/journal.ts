@@ -6,7 +6,7 @@
  * `apply`). Afterwards it stores either the ID of the Proxmox task (`upid:apply`) or the step's result (`step:apply`).
  * An entry with neither may or may not have taken effect.
  */
-import type { JournalEntry, StoredRun } from './runs.ts'
+import type { JournalEntry, StoredJob } from './job-store.ts'
 
 export interface Write extends Pick<JournalEntry, 'label' | 'subject'> {
   /** The ID under which the step is stored. For example, `2/apply#3` is the step `apply` with key 3 in part 2. */
@@ -26,7 +26,7 @@ export interface Write extends Pick<JournalEntry, 'label' | 'subject'> {
  * Lists the job's writes in the order in which they were sent, except those that are known to have changed nothing. A
  * write that started a task is always `open` here, because this function doesn't look up task results.
  */
-export function listWrites(stored: StoredRun): Write[] {
+export function listWrites(stored: StoredJob): Write[] {
   const listSteps = (prefix: string): string[] =>
     stored.fields.filter((field) => field.startsWith(prefix)).map((field) => field.slice(prefix.length))
   const writes: (Write & { sentAt?: number })[] = []
@@ -61,7 +61,7 @@ export const toAttemptId = (step: string, attempt: number): string =>
  * Returns the number of the step's latest attempt, starting at 1. A task is only retried if it changed nothing, so the
  * latest attempt represents the whole step.
  */
-export function findLatestAttempt(stored: StoredRun, step: string): number {
+export function findLatestAttempt(stored: StoredJob, step: string): number {
   const isStored = (id: string): boolean => (stored.read(`intent:${id}`) ?? stored.read(`upid:${id}`)) !== undefined
   let attempt = 1
   while (isStored(toAttemptId(step, attempt + 1))) attempt++
@@ -86,7 +86,7 @@ export const mayHaveChanged = (entry: JournalEntry | undefined): boolean =>
  * Returns whether the journal is known to list all of the job's writes. It may not if Redis has lost data since the job
  * was ordered, unless the job was scheduled and wasn't due yet at that time.
  */
-export const isJournalComplete = ({ record, lossAt }: StoredRun): boolean =>
+export const isJournalComplete = ({ record, lossAt }: StoredJob): boolean =>
   record !== undefined && (lossAt === undefined || lossAt < (record.dueAtMs ?? 0))
 
 /**

@@ -17,9 +17,9 @@ import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { toStepId } from '../../core/steps.ts'
 import type { Leftover, RunContext, WorkerStrings } from '../../core/worker.ts'
+import type { JobRecord } from './job-store.ts'
 import { isJournalComplete, listWrites, type Write } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
-import type { JobRecord } from './runs.ts'
 
 interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerStrings>, 'job' | 'translate'> {
   /** The exit statuses of the tasks that this run has followed to their end. */
@@ -76,7 +76,7 @@ async function findLeftovers(
   id: string,
   run: EndedRun,
 ): Promise<{ details: string[]; writes: Write[]; isComplete: boolean }> {
-  const stored = await run.ports.runs.open(id)
+  const stored = await run.ports.jobStore.open(id)
   const isCurrent = id === run.record.id
   const record = isCurrent ? run.record : stored.record
 
@@ -118,14 +118,14 @@ async function withTaskEnds(writes: Write[], { exitsByUpid, proxmox }: EndedRun)
 async function askWorker({ id, payload, language }: JobRecord, run: EndedRun): Promise<Leftover[]> {
   const { worker, ports, proxmox, job, translate } = run
   try {
-    const results = await ports.runs.results(id)
+    const results = await ports.jobStore.results(id)
     const context = {
       payload,
       job: { ...job, id },
       translate,
       proxmox: proxmox(),
       results,
-      upids: await ports.runs.upids(id),
+      upids: await ports.jobStore.upids(id),
       isCancelled: run.isCancelled,
       strings: ports.strings[language],
     }

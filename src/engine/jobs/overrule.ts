@@ -17,9 +17,9 @@ import { observe } from '../../core/observed.ts'
 import { isLate } from '../../orders/schedule.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
+import type { JobRecord, JobStore } from './job-store.ts'
 import { listJobLocks } from './locks.ts'
 import type { Run } from './run.ts'
-import type { JobRecord, Runs } from './runs.ts'
 
 /** Returns whether the task asks HA to stop a guest. The sixth field of a UPID is the task type. */
 const isHaRequest = (upid: string): boolean => upid.split(':')[5] === 'hastop'
@@ -31,25 +31,25 @@ const isHaRequest = (upid: string): boolean => upid.split(':')[5] === 'hastop'
 export async function judgeHolder(
   record: JobRecord,
   holderId: string,
-  { catalogue, runs }: { catalogue: Catalogue; runs: Runs },
+  { catalogue, jobStore }: { catalogue: Catalogue; jobStore: JobStore },
 ): Promise<'wait' | 'share' | 'cancel' | 'stop-tasks'> {
-  const { record: holder, cancelledBy } = await runs.summary(holderId)
+  const { record: holder, cancelledBy } = await jobStore.summary(holderId)
   const worker = holder && catalogue.worker(holder.worker)
   if (!holder || !worker?.yieldsTo || !worker.payload.safeParse(holder.payload).success) return 'wait'
 
-  const yielding = await worker.yieldsTo(record, holder.payload, () => runs.results(holderId))
+  const yielding = await worker.yieldsTo(record, holder.payload, () => jobStore.results(holderId))
   if (yielding !== 'overrule') return yielding
 
   const neededLocks = new Set(listJobLocks(record, catalogue))
   const hasOtherGuests = listJobLocks(holder, catalogue).some((lock) => !neededLocks.has(lock))
-  if (hasOtherGuests || (await runs.upids(holderId)).some(isHaRequest)) return 'stop-tasks'
+  if (hasOtherGuests || (await jobStore.upids(holderId)).some(isHaRequest)) return 'stop-tasks'
   return cancelledBy === undefined ? 'cancel' : 'wait'
 }
 
 /** Cancels the lock's holder if the job in `record` overrules it and is itself able to run. */
 export async function cancelIfOverruled(record: JobRecord, holderId: string, options: JobRunnerOptions): Promise<void> {
   const { catalogue, jobs, ports } = options
-  if ((await judgeHolder(record, holderId, { catalogue, runs: ports.runs })) !== 'cancel') return
+  if ((await judgeHolder(record, holderId, { catalogue, jobStore: ports.jobStore })) !== 'cancel') return
 
   // Don't cancel the holder for a stop that won't run because it is overdue or no longer permitted.
   const refusal = await observe(options.whyNotAllowed(record))
@@ -70,9 +70,9 @@ export async function stopOverruledTasks(run: Run, { catalogue, jobs, locks, por
 
   for (const holderId of new Set(await Promise.all(lockNames.map((name) => locks.holderOf(name))))) {
     if (holderId === undefined || holderId === record.id) continue
-    if ((await judgeHolder(record, holderId, { catalogue, runs: ports.runs })) !== 'stop-tasks') continue
+    if ((await judgeHolder(record, holderId, { catalogue, jobStore: ports.jobStore })) !== 'stop-tasks') continue
 
-    for (const upid of (await ports.runs.upids(holderId)).filter(isForTargetGuest)) {
+    for (const upid of (await ports.jobStore.upids(holderId)).filter(isForTargetGuest)) {
       if (isHaRequest(upid)) run.card.note = ports.strings[record.language].common.haFinishesShutdown
       else await stopTaskIfRunning(upid, run)
     }

@@ -11,15 +11,15 @@ import { listJobSubjects } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { CurrentJobs } from './current-jobs.ts'
 import type { Expectations } from './expectations.ts'
+import type { JobRecord, JobStore, TaskStop } from './job-store.ts'
 import { listJobLocks } from './locks.ts'
-import type { JobRecord, Runs, TaskStop } from './runs.ts'
 
 /** How many of the most recent jobs `listEnded` searches. */
 const recentJobCount = 400
 const maxCachedOrders = 5000
 
 export class StoredWork implements OwnWork {
-  readonly #runs: Runs
+  readonly #jobStore: JobStore
   readonly #catalogue: Catalogue
   readonly #expectations: Expectations
   /** The immutable part of each job that we have read, by job ID. The oldest entry is evicted first. */
@@ -28,15 +28,15 @@ export class StoredWork implements OwnWork {
   readonly #ordersByQueue = new WeakMap<readonly string[], OwnOrder[]>()
   readonly #current: CurrentJobs
 
-  constructor(runs: Runs, catalogue: Catalogue, expectations: Expectations) {
-    this.#runs = runs
+  constructor(jobStore: JobStore, catalogue: Catalogue, expectations: Expectations) {
+    this.#jobStore = jobStore
     this.#catalogue = catalogue
     this.#expectations = expectations
-    this.#current = new CurrentJobs(runs, (id) => this.find(id))
+    this.#current = new CurrentJobs(jobStore, (id) => this.find(id))
   }
 
   async find(id: string): Promise<OwnJob | undefined> {
-    const { record, view, cancelledBy, guestProgress } = await this.#runs.summary(id)
+    const { record, status, cancelledBy, guestProgress } = await this.#jobStore.summary(id)
     if (!record) return undefined
 
     const order = this.#describe(record)
@@ -44,11 +44,11 @@ export class StoredWork implements OwnWork {
     if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
 
     const { payload, title, node, placement } = record
-    return { payload, title, node, placement, cancelledBy, guestProgress, ...order, ...view }
+    return { payload, title, node, placement, cancelledBy, guestProgress, ...order, ...status }
   }
 
   async listOrders(cluster: string): Promise<OwnOrder[]> {
-    const ids = await this.#runs.queue.queuedIds()
+    const ids = await this.#jobStore.queue.queuedIds()
     const orders = this.#ordersByQueue.get(ids) ?? (await this.#readOrders(ids))
     this.#ordersByQueue.set(ids, orders)
     return orders.filter((order) => order.cluster === cluster)
@@ -63,12 +63,12 @@ export class StoredWork implements OwnWork {
   }
 
   async listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
-    const jobs = await this.#read(await this.#runs.queue.queuedIds(), cluster, filter)
+    const jobs = await this.#read(await this.#jobStore.queue.queuedIds(), cluster, filter)
     return jobs.filter(({ endedAt }) => endedAt === undefined)
   }
 
   async listRunning(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
-    const jobs = await this.#read(await this.#runs.queue.takenIds(), cluster, filter)
+    const jobs = await this.#read(await this.#jobStore.queue.takenIds(), cluster, filter)
     return jobs.filter(({ state }) => state === 'running')
   }
 
@@ -77,22 +77,22 @@ export class StoredWork implements OwnWork {
   }
 
   async listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
-    const jobs = await this.#read(await this.#runs.ids(recentJobCount), cluster, filter)
+    const jobs = await this.#read(await this.#jobStore.ids(recentJobCount), cluster, filter)
     return jobs.filter(({ endedAt }) => endedAt !== undefined)
   }
 
   async findByTask(cluster: string, upid: string): Promise<TaskJob | undefined> {
-    const id = await this.#runs.ownerOf(cluster, upid)
+    const id = await this.#jobStore.ownerOf(cluster, upid)
     const job = id === undefined ? undefined : await this.find(id)
     if (job?.cancelledBy === undefined) return job
 
     // The job was cancelled. If it stopped this task as a result, attribute the stop to the user who cancelled.
-    const stop = await this.#runs.read<TaskStop>(job.id, `stop:${upid}`)
+    const stop = await this.#jobStore.read<TaskStop>(job.id, `stop:${upid}`)
     return stop === 'sent' ? { ...job, taskStoppedBy: job.cancelledBy } : job
   }
 
   readSteps(id: string): Promise<StoredSteps> {
-    return this.#runs.results(id)
+    return this.#jobStore.results(id)
   }
 
   async listOutages(cluster: string): Promise<NodeOutage[]> {

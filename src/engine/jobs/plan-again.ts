@@ -9,13 +9,14 @@
  * A plan is called cumulative if running it twice would apply its change twice, such as adding 10 GiB to a disk.
  */
 import { UserError } from '../../core/errors.ts'
+import { retryNumberOf } from '../../core/order.ts'
 import type { RunHistory } from '../../orders/due.ts'
 import type { Replanned } from '../../orders/replan.ts'
 import { isLate } from '../../orders/schedule.ts'
 import type { JobEvent } from './job-state.ts'
+import type { JobRecord } from './job-store.ts'
 import type { Run } from './run.ts'
 import type { RunPorts } from './run-options.ts'
-import type { JobRecord } from './runs.ts'
 
 export interface Planning {
   ports: RunPorts
@@ -41,10 +42,10 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
 
   // `go` means that the job may run with the new plan, so store that plan.
   if (planned?.kind === 'go') {
-    // We don't need `requireOwner` here, because `runs.write` checks that this process still owns the job.
+    // We don't need `requireOwner` here, because `jobStore.write` checks that this process still owns the job.
     run.signal.throwIfAborted()
     run.cancellation.throwIfRequested()
-    await planning.ports.runs.write(run.record.id, run.scope.token, 'plan', planned.job)
+    await planning.ports.jobStore.write(run.record.id, run.scope.token, 'plan', planned.job)
     // Update the record in place, because the run's card and writes hold references to the same object.
     Object.assign(run.record, planned.job)
     return { type: 'may-run' }
@@ -57,21 +58,21 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
 }
 
 async function mustKeepPlan(run: Run, ports: RunPorts): Promise<boolean> {
-  const { hasBegun, record, worker } = run.scope
+  const { isResumed, record, worker } = run.scope
 
-  // Plan an overdue scheduled job again unless it may have changed something or has something to restore. A job that
+  // Plan an overdue scheduled job again unless it may have changed something or has something to undo. A job that
   // has only read so far must not make its first change hours after its scheduled time.
-  if (isLate(record, ports.now())) return (await mayHaveActed(record.id, ports)) || (await run.mustRestore())
+  if (isLate(record, ports.now())) return (await hasWriteOnRecord(record.id, ports)) || (await run.mustUndo())
 
   // A cumulative scheduled job is safe to plan again even after Redis has lost data. It asks the user if the new plan
   // differs, so a change that it made before the loss isn't applied twice.
-  if (record.dueAtMs !== undefined && record.isCumulative) return hasBegun
+  if (record.dueAtMs !== undefined && record.isCumulative) return isResumed
 
-  if ((await mustKeepPlanAfterDataLoss(run)) || hasBegun) return true
+  if ((await mustKeepPlanAfterDataLoss(run)) || isResumed) return true
 
   // When a user retries a failed job, keep the plan if the worker can finish the failed job's work, because a new plan
-  // would do that work a second time. `record.run` is the number of the retry.
-  if (!record.run || !worker.canResume) return false
+  // would do that work a second time.
+  if (retryNumberOf(record) === 0 || !worker.canResume) return false
   return worker.canResume(createHookContext(run))
 }
 
@@ -82,7 +83,7 @@ async function mustKeepPlan(run: Run, ports: RunPorts): Promise<boolean> {
  */
 async function mustKeepPlanAfterDataLoss(run: Run): Promise<boolean> {
   const { record, stored, worker } = run.scope
-  if (stored.lossAt === undefined || stored.hasBegun) return false
+  if (stored.lossAt === undefined || stored.hasStoredProgress) return false
 
   const { isCumulative, createdAt, line } = record
   // A cumulative change may have been applied just before the loss. A plan from before the loss is safe to keep, but
@@ -91,10 +92,10 @@ async function mustKeepPlanAfterDataLoss(run: Run): Promise<boolean> {
   if (isCumulative) return true
 
   // For other plans, let the worker check in the cluster whether the job has already made its change.
-  const { hasActed, appearTimeoutMs } = worker
-  if (!hasActed) return false
-  const checkHasActed = async () => ((await hasActed(createHookContext(run))) ? 'acted' : undefined)
-  return (await run.writes.findAfterLoss(checkHasActed, appearTimeoutMs)) === 'acted'
+  const { findsOwnChange, appearTimeoutMs } = worker
+  if (!findsOwnChange) return false
+  const findOwnChange = async () => ((await findsOwnChange(createHookContext(run))) ? 'found' : undefined)
+  return (await run.writes.findAfterLoss(findOwnChange, appearTimeoutMs)) === 'found'
 }
 
 function createHookContext(run: Run) {
@@ -102,6 +103,6 @@ function createHookContext(run: Run) {
 }
 
 /** Returns whether the job may have sent a change to Proxmox. Without `actedJobs`, we must assume that it has. */
-export async function mayHaveActed(id: string, { actedJobs }: RunPorts): Promise<boolean> {
+export async function hasWriteOnRecord(id: string, { actedJobs }: RunPorts): Promise<boolean> {
   return actedJobs === undefined || (await actedJobs.of(id)) !== undefined
 }

@@ -9,7 +9,7 @@
 
 import { Unavailable } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
-import { describeReason, isTimeout, type Reason, UnreadResult } from '../../core/observed.ts'
+import { describeReason, isTimeout, ReadBackFailed, type Reason } from '../../core/observed.ts'
 import type { Outcome } from '../../core/worker.ts'
 import { BadReply, PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
 import { isMissingObject } from '../../proxmox/errors/faults.ts'
@@ -25,7 +25,7 @@ const attemptsAfterServerError = 3
 export interface WorkerEnd {
   outcome: Outcome
   /** Why the worker couldn't read its result back. `outcome` then has only what it had read before. */
-  unread?: Reason | undefined
+  readBackFailure?: Reason | undefined
 }
 
 /**
@@ -35,27 +35,28 @@ export interface WorkerEnd {
  *   from `step.verify`.
  */
 export async function recoverFromFailedRead(thrown: unknown, part: number, options: RunOptions): Promise<WorkerEnd> {
-  const unread = thrown instanceof UnreadResult ? thrown : undefined
-  // A worker that throws `UnreadResult` itself has already decided that the result is unknown.
-  if (unread && unread.cause === undefined) return { outcome: unread.soFar ?? {}, unread: unread.reason }
+  const readBackFailure = thrown instanceof ReadBackFailed ? thrown : undefined
+  // A worker that throws `ReadBackFailed` itself has already decided that the result is unknown.
+  if (readBackFailure && readBackFailure.cause === undefined)
+    return { outcome: readBackFailure.soFar ?? {}, readBackFailure: readBackFailure.reason }
 
-  const error = unread ? unread.cause : thrown
+  const error = readBackFailure ? readBackFailure.cause : thrown
   if (!isFailedRead(error) || !(await hasWritten(part, options))) throw error
 
   // A retry interrupts all parallel parts, so it is only worthwhile if none of them can reach the cluster.
   const isWorthRetrying = part === wholeJob ? mayPass(error) : error instanceof Unreachable
   if (isWorthRetrying) retryIfAttemptsRemain(error, options)
 
-  if (!unread) throw error
-  return { outcome: unread.soFar ?? {}, unread: unread.reason }
+  if (!readBackFailure) throw error
+  return { outcome: readBackFailure.soFar ?? {}, readBackFailure: readBackFailure.reason }
 }
 
 /** Returns the outcome to show. If the result is unknown, a warning explains why and the title claims no success. */
-export function describeEnd({ outcome, unread }: WorkerEnd, { record, ports }: RunOptions): Outcome {
-  if (!unread) return outcome
+export function describeEnd({ outcome, readBackFailure }: WorkerEnd, { record, ports }: RunOptions): Outcome {
+  if (!readBackFailure) return outcome
 
   const { common } = ports.strings[record.language]
-  const warning = interpolate(common.unconfirmed, { reason: describeReason(unread, record.language) })
+  const warning = interpolate(common.unconfirmed, { reason: describeReason(readBackFailure, record.language) })
   return {
     ...outcome,
     title: interpolate(common.unconfirmedTitle, { title: record.title }),
@@ -77,7 +78,7 @@ function mayPass(error: Error): boolean {
 }
 
 async function hasWritten(part: number, { ports, record }: RunOptions): Promise<boolean> {
-  const writes = listWrites(await ports.runs.open(record.id))
+  const writes = listWrites(await ports.jobStore.open(record.id))
   return writes.some(({ step }) => part === wholeJob || parseStep(step).part === part)
 }
 

@@ -15,9 +15,9 @@ import type { Field, Message, Progress } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { Worker, WorkerStrings } from '../../core/worker.ts'
 import { type CurrentStep, JobProgress, type Position } from './job-progress.ts'
+import { type JobRecord, type JobStatus, jobCard } from './job-store.ts'
 import { parseStep } from './journal.ts'
 import type { RunPorts } from './run-options.ts'
-import { type JobRecord, jobCard, type View } from './runs.ts'
 
 /** The minimum time between two updates of the card. The chat platforms apply their own rate limits on top. */
 const updateIntervalMs = 400
@@ -45,7 +45,7 @@ export class RunCard {
   #round: Position | undefined
   #log: string[] = []
   #note: string | undefined
-  #cancelNotice: string | undefined
+  #cancelText: string | undefined
   #updatedAtMs = 0
   #timer: NodeJS.Timeout | undefined
   #hasEnded = false
@@ -80,9 +80,9 @@ export class RunCard {
     this.#scheduleUpdate()
   }
 
-  /** Replaces the Cancel button with a notice that says what the cancellation will do. */
-  showCancel(notice: string): void {
-    this.#cancelNotice = notice
+  /** Replaces the Cancel button with a text that says what the cancellation will do. */
+  showCancel(text: string): void {
+    this.#cancelText = text
     this.#scheduleUpdate()
   }
 
@@ -140,7 +140,7 @@ export class RunCard {
     // Reset the start counter whenever the task advances. A job fails after five starts without progress, and a long
     // task must survive more restarts than that.
     const hasAdvanced = this.#progress.actualPercent !== earlierPercent
-    if (hasAdvanced) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
+    if (hasAdvanced) this.#ports.jobStore.resetStarts(this.#record.id).catch(() => {})
     this.#scheduleUpdate()
   }
 
@@ -222,20 +222,20 @@ export class RunCard {
 
   async #publish(): Promise<void> {
     const message = this.#buildMessage()
-    // Also store the progress in the job's view, which is what `job list` and `job show` read.
-    const view: View = { state: 'running' }
-    if (message.progress) view.progress = message.progress
+    // Also store the progress in the job's status, which is what `job list` and `job show` read.
+    const status: JobStatus = { state: 'running' }
+    if (message.progress) status.progress = message.progress
 
-    await this.#ports.runs.setView(this.#record.id, view)
+    await this.#ports.jobStore.setStatus(this.#record.id, status)
     await this.#ports.outbox.put(jobCard(this.#record, CardStage.running, message))
   }
 
   #buildMessage(): Message {
     const { actions } = this.#ports.strings[this.#record.language]
-    const textLines = [this.#cancelNotice, this.#note].filter((line) => line !== undefined)
+    const textLines = [this.#cancelText, this.#note].filter((line) => line !== undefined)
 
     const message: Message = { title: this.#record.title, state: 'running', fields: this.fields() }
-    if (this.#cancelNotice === undefined) message.actions = [{ id: 'cancel', label: actions.cancel }]
+    if (this.#cancelText === undefined) message.actions = [{ id: 'cancel', label: actions.cancel }]
     if (textLines.length > 0) message.text = textLines.join('\n')
     if (this.progress) message.progress = this.progress
     if (this.#log.length > 0) message.log = this.#log

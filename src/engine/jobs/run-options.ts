@@ -14,9 +14,9 @@ import type { RunServices, Worker } from '../../core/worker.ts'
 import type { Cancellation } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import type { Expectations } from './expectations.ts'
+import type { JobRecord, JobStore, StoredJob } from './job-store.ts'
 import type { RunLocks } from './locking/run-locks.ts'
 import type { RunCard } from './run-card.ts'
-import type { JobRecord, Runs, StoredRun } from './runs.ts'
 import type { RedisTrackedTasks } from './tracked-tasks.ts'
 
 interface WorkerClients {
@@ -25,7 +25,7 @@ interface WorkerClients {
 }
 
 export interface RunPorts {
-  runs: Runs
+  jobStore: JobStore
   /** How long until an unresponsive process loses its jobs to another one. @default takeover.lockDuration */
   takeoverMs?: number | undefined
   /** The factor by which jobs poll faster in tests against the simulator. Timeouts are unaffected. @default 1 */
@@ -68,14 +68,14 @@ export interface RunPorts {
 export interface RunOptions {
   record: JobRecord
   /** What earlier runs of the job have stored. */
-  stored: StoredRun
+  stored: StoredJob
   worker: Worker
   /** Counts from 1, and goes up when the job is retried after a temporary failure. */
   attempt: number
   /** How the job ended according to the audit trail. If set, the run reuses stored results and sends nothing. */
   endedInAudit: string | undefined
   /** Whether an earlier run of this job has stored a result or may have sent something to Proxmox. */
-  hasBegun: boolean
+  isResumed: boolean
   /**
    * Returns the Proxmox client for the job's cluster.
    * @throws UserError if that cluster is no longer configured.

@@ -11,7 +11,7 @@
 import { Cancelled, Unavailable, UserError } from '../../core/errors.ts'
 import { createTranslate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import { UnreadResult } from '../../core/observed.ts'
+import { ReadBackFailed } from '../../core/observed.ts'
 import { mapParallel } from '../../core/parallel.ts'
 import { toStepId } from '../../core/steps.ts'
 import {
@@ -37,7 +37,7 @@ export async function runPart(parent: Run, position: { n: number; of: number }, 
   card.beginPart(position, request.worker)
   const context = createPartContext(parent, position.n, request)
   const outcome = await request.worker.run(context).catch((error: unknown) => {
-    if (!(error instanceof UnreadResult)) throw error
+    if (!(error instanceof ReadBackFailed)) throw error
     // The job has more to do, so treat this like any other read that fails on the way.
     throw error.cause ?? new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
   })
@@ -111,7 +111,7 @@ async function tryPart(
     const end = await request.worker.run(context).then(
       (outcome): WorkerEnd => ({ outcome }),
       (error: unknown) => {
-        if (!(error instanceof UnreadResult)) throw error
+        if (!(error instanceof ReadBackFailed)) throw error
         return recoverFromFailedRead(error, part, scope)
       },
     )

@@ -125,7 +125,7 @@ export class RunSteps extends StepRunner {
     const result = await work()
     // Don't store the result of interrupted work. It may be incomplete, and every later run would trust it.
     signal.throwIfAborted()
-    await ports.runs.write(record.id, token, field, { result })
+    await ports.jobStore.write(record.id, token, field, { result })
     return result
   }
 
@@ -135,7 +135,7 @@ export class RunSteps extends StepRunner {
    */
   #withGuestCheck<R extends TaskRequest | ChangeRequest>(request: R): R {
     const { scope, openedAtMs } = this.#run
-    const isPlanFresh = !scope.hasBegun && performance.now() - openedAtMs < planFreshMs
+    const isPlanFresh = !scope.isResumed && performance.now() - openedAtMs < planFreshMs
     if (isPlanFresh) return request
 
     const plannedGuests = guestsOfJob(scope.record, scope.worker)

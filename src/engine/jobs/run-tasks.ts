@@ -18,10 +18,10 @@ import { readTaskError } from '../../proxmox/tasks/task-error.ts'
 import type { TaskState } from '../../proxmox/tasks/task-poller.ts'
 import { readTaskWarnings } from '../../proxmox/tasks/task-warnings.ts'
 import { isStoppable, silenceTimeoutMs } from './cancellation.ts'
+import type { TaskStop } from './job-store.ts'
 import { describeCause } from './leftovers.ts'
 import { hasMovedGuest, hasSwitched } from './migration-switch.ts'
 import type { RunScope } from './run-options.ts'
-import type { TaskStop } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 import type { Writes } from './writes/writes.ts'
 
@@ -135,7 +135,7 @@ export class RunTasks {
    */
   async settleAll(): Promise<unknown[]> {
     const { ports, proxmox, record } = this.#options
-    const tasks = await ports.runs.tasks(record.id)
+    const tasks = await ports.jobStore.tasks(record.id)
     const unsettledTasks = tasks.filter(({ upid }) => !this.exitsByUpid.has(upid) && !this.#errorsByUpid.has(upid))
 
     await requestEach(unsettledTasks, async (task) => {
@@ -279,7 +279,7 @@ class TaskStopper {
   /** Asks Proxmox to stop the task. If the request fails, shows the reason on the card and returns `failed`. */
   async #stop(): Promise<'accepted' | 'failed'> {
     const { card, writes, ports, record, token } = this.#options
-    const storeStopState = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${this.#upid}`, stop)
+    const storeStopState = (stop: TaskStop) => ports.jobStore.write(record.id, token, `stop:${this.#upid}`, stop)
     try {
       await storeStopState('sent')
       await writes.stop(this.#upid)

@@ -13,11 +13,12 @@ import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { createTranslate, interpolate } from '../../core/language.ts'
 import type { Message, MessageError } from '../../core/message.ts'
+import { retryNumberOf } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import {
   type JobRequest,
-  mustRestore,
+  mustUndo,
   type Outcome,
   type RunContext,
   type StopRequest,
@@ -25,6 +26,7 @@ import {
 } from '../../core/worker.ts'
 import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
 import type { Position } from './job-progress.ts'
+import { firstJobOf, type JobRecord } from './job-store.ts'
 import { describeLeftovers } from './leftovers.ts'
 import { forEachGuest } from './locking/guest-turns.ts'
 import { describeEnd, recoverFromFailedRead, type WorkerEnd } from './read-back.ts'
@@ -33,7 +35,6 @@ import type { RunOptions, RunPorts, RunScope } from './run-options.ts'
 import { grantAccess, grantRoot } from './run-rights.ts'
 import { RunSteps } from './run-steps.ts'
 import { RunTasks } from './run-tasks.ts'
-import { firstJobOf, type JobRecord } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 import { LockRetries } from './writes/lock-retries.ts'
 import { Writes } from './writes/writes.ts'
@@ -77,7 +78,7 @@ export class Run {
   /** Runs the worker and returns its outcome, with the warnings from its Proxmox tasks added. */
   async work(): Promise<Outcome> {
     const context = this.createContext()
-    const { outcome, unread } = await this.#runWorker(context)
+    const { outcome, readBackFailure } = await this.#runWorker(context)
     this.#throwIfInterrupted(context)
 
     const workerWarnings = outcome.warnings ?? []
@@ -86,7 +87,7 @@ export class Run {
     // The job completed although a user asked to cancel it, so say that first.
     if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
 
-    return describeEnd({ outcome: { ...outcome, warnings }, unread }, this.scope)
+    return describeEnd({ outcome: { ...outcome, warnings }, readBackFailure }, this.scope)
   }
 
   /** Aborts the run, so that its next step throws `reason`. If called more than once, the first reason is used. */
@@ -96,28 +97,28 @@ export class Run {
 
   /** Handles a user's request to cancel the job, and shows on the card what will happen next. */
   async cancel(by: Identity): Promise<void> {
-    const { runs, strings, nameOf } = this.scope.ports
-    // Don't cancel a job that must restore something, because a cancelled job may make no more changes. Such a job
+    const { jobStore, strings, nameOf } = this.scope.ports
+    // Don't cancel a job that must undo its change, because a cancelled job may make no more changes. Such a job
     // polls `readStopRequest` instead.
-    if (!(await this.mustRestore())) this.cancellation.request()
+    if (!(await this.mustUndo())) this.cancellation.request()
     // Skip the card update if the payload doesn't fit the worker's schema. `predictCourse` passes it to the worker,
     // which could throw.
     if (!this.scope.worker.payload.safeParse(this.record.payload).success) return
 
     const texts = strings[this.record.language].common.cancelling
-    const course = predictCourse(this.#request, await runs.open(this.record.id))
+    const course = predictCourse(this.#request, await jobStore.open(this.record.id))
     const whoAsked = interpolate(texts.asked, { who: nameOf(by) })
     const whatHappensNext = texts[course]
     this.card.showCancel(`${whoAsked} ${whatHappensNext}`)
   }
 
   /** Returns whether the job must undo its change before it finishes, like a drill that has powered off a node. */
-  async mustRestore(): Promise<boolean> {
-    return mustRestore(this.#request) && (await this.scope.ports.runs.hasBegun(this.record.id))
+  async mustUndo(): Promise<boolean> {
+    return mustUndo(this.#request) && (await this.scope.ports.jobStore.hasStoredProgress(this.record.id))
   }
 
   /**
-   * Asks a job that must undo its change (see `mustRestore`) to do so now.
+   * Asks a job that must undo its change (see `mustUndo`) to do so now.
    * @param code the reason as an error code, such as `lock-lost`
    */
   askToStop(code: string): void {
@@ -129,7 +130,7 @@ export class Run {
    * @throws LostJob
    */
   async requireOwner(): Promise<void> {
-    await this.scope.ports.runs.requireOwner(this.record.id, this.scope.token)
+    await this.scope.ports.jobStore.requireOwner(this.record.id, this.scope.token)
   }
 
   /** Ends the period started by `expectChanges`, during which events caused by this job don't raise alerts. */
@@ -153,7 +154,12 @@ export class Run {
     const timer = setTimeout(() => cleanUpRun.abort(new Cancelled(record.id)), cleanUpTimeoutMs)
     try {
       const context = cleanUpRun.createContext()
-      await worker.cleanUp(context, await ports.runs.upids(record.id), await ports.runs.results(record.id), failure)
+      await worker.cleanUp(
+        context,
+        await ports.jobStore.upids(record.id),
+        await ports.jobStore.results(record.id),
+        failure,
+      )
     } finally {
       clearTimeout(timer)
     }
@@ -173,12 +179,23 @@ export class Run {
 
   /** Builds the worker's `context.job`. */
   describeJob(): Context['job'] {
-    const { attempt, hasBegun, stored } = this.scope
-    const { id, cluster, requester, language, tz, card, target, node, since, run: retryCount = 0 } = this.record
+    const { attempt, isResumed, stored } = this.scope
+    const { id, cluster, requester, language, tz, card, target, node, since } = this.record
     // This flag tells a worker to look for its VM before creating one: after a crash, a manual retry or data loss in
     // Redis.
-    const mayHaveActed = hasBegun || retryCount > 0 || stored.lossAt !== undefined
-    return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
+    const mayHaveSentWrite = isResumed || retryNumberOf(this.record) > 0 || stored.lossAt !== undefined
+    return {
+      id,
+      cluster,
+      requester,
+      language,
+      tz,
+      card,
+      target,
+      attempt,
+      ordered: { node, at: since },
+      mayHaveSentWrite,
+    }
   }
 
   get #request(): JobRequest {
@@ -207,7 +224,7 @@ export class Run {
       step: new RunSteps(this, { part, signal }),
       pollUntil: (read, times) => this.#pollUntil(read, times, signal),
       forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
-      claim: (name) => this.#claim(name),
+      reserve: (name) => this.#reserve(name),
       readStopRequest: () => this.#readStopRequest(),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
@@ -261,9 +278,9 @@ export class Run {
   }
 
   /** Reserves a name such as `vmid:105` under the original job's ID, so that a manual retry can use it too. */
-  #claim(name: string): Promise<boolean> {
+  #reserve(name: string): Promise<boolean> {
     const { cluster, id } = this.record
-    return this.scope.ports.runs.claim(cluster, name, firstJobOf(id))
+    return this.scope.ports.jobStore.reserve(cluster, name, firstJobOf(id))
   }
 
   #beginRound(round: Position, part: number): void {
@@ -298,7 +315,7 @@ export class Run {
 
   async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {
     const { ports, token } = this.scope
-    await ports.runs.write(this.record.id, token, `log:${upid}`, lines.slice(-maxSavedLogLines).map(redact))
+    await ports.jobStore.write(this.record.id, token, `log:${upid}`, lines.slice(-maxSavedLogLines).map(redact))
   }
 
   async #expectChanges(changes: readonly ExpectedChange[], { forMs, afterFailureMs }: ExpectationLimit): Promise<void> {
@@ -311,15 +328,15 @@ export class Run {
   /** Returns the code from `askToStop` or the user who cancelled, or `undefined` if no stop was requested. */
   async #readStopRequest(): Promise<StopRequest | undefined> {
     if (this.#stopCode !== undefined) return { code: this.#stopCode }
-    const by = await this.scope.ports.runs.read<Identity>(this.record.id, 'cancel')
+    const by = await this.scope.ports.jobStore.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }
   }
 
   /** Returns the warning for a job that completed although a user had asked to cancel it. */
   async #describeLateCancel(): Promise<string> {
-    const { runs, strings, nameOf } = this.scope.ports
+    const { jobStore, strings, nameOf } = this.scope.ports
     const { common } = strings[this.record.language]
-    const by = await runs.read<Identity>(this.record.id, 'cancel')
+    const by = await jobStore.read<Identity>(this.record.id, 'cancel')
     return interpolate(common.cancelling.tooLate, { who: by === undefined ? common.unknown : nameOf(by) })
   }
 }

@@ -61,12 +61,12 @@ export class RunningJobs {
 
   /** Extends one lock, and aborts the run if it has lost a lock that it still needs. */
   async #extendLock(lock: string, run: Run): Promise<void> {
-    const isExtended = await keepLock(lock, run.record, { ...this.#options, runs: this.#options.ports.runs })
+    const isExtended = await keepLock(lock, run.record, { ...this.#options, jobStore: this.#options.ports.jobStore })
     // Check `needed` again, because a job on many guests may have released this guest in the meantime.
     if (isExtended || !run.scope.locks.needed.has(lock)) return
     // Two kinds of job may continue without their locks: a cancelled job, which only follows what it has already sent,
     // and a drill that still has to restore its node.
-    if (run.cancellation.isRequested || (await run.mustRestore())) return
+    if (run.cancellation.isRequested || (await run.mustUndo())) return
 
     // The lock expired while the process was frozen or Redis was down, so another job may hold it by now.
     run.abort(new LostJob(`lock ${lock} has expired`))
@@ -93,7 +93,7 @@ export class RunningJobs {
     const run = this.#runs.get(id)
     if (!run) return
 
-    const cancelledBy = await this.#options.ports.runs.read<Identity>(id, 'cancel')
+    const cancelledBy = await this.#options.ports.jobStore.read<Identity>(id, 'cancel')
     if (cancelledBy) await run.cancel(cancelledBy)
   }
 }

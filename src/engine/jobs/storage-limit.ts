@@ -47,7 +47,7 @@ export async function limitStorageLoad<T>(
   if (storage === undefined) return work()
 
   const { card, cancellation, ports, record, signal, stored } = options
-  const { redis, prefix } = ports.runs
+  const { redis, prefix } = ports.jobStore
   const queueKey = `${prefix}:waiters:${record.cluster}:${turn.load}:${storage}`
   const limit = maxConcurrentJobs[turn.load]
   const joinOrRenew = async (): Promise<number> =>

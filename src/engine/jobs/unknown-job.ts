@@ -8,9 +8,9 @@ import type { Message } from '../../core/message.ts'
 import { notifyOfResult } from '../../orders/notify.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { repairHint } from '../../syntax/repair-hint.ts'
-import { buildJobView } from './job-card.ts'
+import { buildJobStatus } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
-import { type JobRecord, jobCard } from './runs.ts'
+import { type JobRecord, jobCard } from './job-store.ts'
 
 type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'ports'>
 
@@ -28,6 +28,6 @@ export async function failUnknownJob(record: JobRecord, { catalogue, endedJobs, 
   await ports.audit({ kind: 'ended', who: requester, cluster, path, job: id, result: error.code })
   await ports.outbox.put(jobCard(record, CardStage.final, message))
   await notifyOfResult(record, message, ports.outbox)
-  await ports.runs.setView(id, buildJobView({ name: 'failed', error }, ports.now()))
+  await ports.jobStore.setStatus(id, buildJobStatus({ name: 'failed', error }, ports.now()))
   await endedJobs?.add(id, 'failed')
 }

@@ -11,8 +11,8 @@
  * A loss has these consequences:
  * - A job that was ordered before it searches the cluster for its own requests, until 30 seconds after the loss (5
  *   minutes for the reboot or shutdown of a node). This requires the clocks of Redis and of Quorum's hosts to agree.
- * - A job that has lost all its steps is planned again, unless its worker's `hasActed` finds the change. The new plan
- *   may mistake the job's own change for someone else's, and then fail or ask for a new confirmation.
+ * - A job that has lost all its steps is planned again, unless its worker's `findsOwnChange` finds the change. The new
+ *   plan may mistake the job's own change for someone else's, and then fail or ask for a new confirmation.
  * - A process that reconnects to Redis while it handles an event, a job or a delivery handles that item again.
  * - The web chat restarts its sequence numbers from the time of the loss, so that open pages miss no message.
  * - Any running process that has seen an audit entry which is now missing reports the loss. If no such process is left,

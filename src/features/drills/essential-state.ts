@@ -6,7 +6,7 @@
  * or the HA master has moved to another node.
  */
 import type { CheckCode } from './check.ts'
-import { type DrillPlan, selectApprovedPart } from './predict.ts'
+import { type DrillPlan, selectApprovedFacts } from './predict.ts'
 
 /**
  * The warnings that may disappear. They clear up on their own in the minutes after a node has come back, which is just
@@ -17,5 +17,5 @@ const passingWarnings: readonly CheckCode[] = ['incidents', 'master']
 /** Returns the plan's `state` without these warnings. If one of them is new, users are asked because of its text. */
 export function selectEssentialState(plan: DrillPlan): unknown {
   const checks = plan.checks.filter(({ code }) => !passingWarnings.includes(code))
-  return { state: selectApprovedPart({ ...plan, checks }) }
+  return { state: selectApprovedFacts({ ...plan, checks }) }
 }

@@ -3,7 +3,7 @@
  * safety checks. `readDrillFacts` does the reading, so `planDrill` is a pure function.
  *
  * A drill is planned when the user requests it, and again when its job starts, which may be hours after the approval.
- * `selectApprovedPart` extracts what must be the same both times: the outcome for each guest, and the checks that
+ * `selectApprovedFacts` extracts what must be the same both times: the outcome for each guest, and the checks that
  * didn't pass.
  */
 
@@ -99,7 +99,7 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
 /**
  * Returns the part of a plan that an approval covers. If it changes before the drill starts, we ask for approval again.
  */
-export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
+export const selectApprovedFacts = ({ impact, checks }: DrillPlan) => ({
   predictions: impact.predictions.map(({ sid, outcome, to, possibleTargets, code }) => ({
     sid,
     outcome,

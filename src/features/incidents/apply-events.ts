@@ -179,7 +179,8 @@ class IncidentSet {
       affected: [],
       timeline: [],
     }
-    // On-call users are notified whenever `alerts` goes up.
+    // On-call users are notified whenever `alerts` goes up. An `info` event needs no action, so its incident is only
+    // informational (`isNotice`) and starts out resolved.
     const incident: Incident =
       event.severity === 'info'
         ? { ...common, state: 'resolved', alerts: 0, isNotice: true }

@@ -15,7 +15,7 @@ import { applyAction, recordNotification } from './actions.ts'
 import { type IncidentChannel, parseIncidentId, postIncident } from './cards/post-incident.ts'
 import type { IncidentStore } from './incident-store.ts'
 import type { ActionResult, Incident, Incidents, Notification, PersonAction } from './incidents.ts'
-import type { PendingProblem } from './separate-expected.ts'
+import type { ExpectedProblem } from './separate-expected.ts'
 
 interface Options {
   store: IncidentStore
@@ -59,8 +59,8 @@ export class IncidentService implements Incidents {
     return [...byId.values()].sort((a, b) => Date.parse(b.learntAt) - Date.parse(a.learntAt) || (a.id < b.id ? 1 : -1))
   }
 
-  async listPending(cluster: string): Promise<readonly PendingProblem[]> {
-    return (await this.#options.store.readPosition(cluster)).pending
+  async listExpectedProblems(cluster: string): Promise<readonly ExpectedProblem[]> {
+    return (await this.#options.store.readPosition(cluster)).expectedProblems
   }
 
   async get(id: string): Promise<Incident | undefined> {

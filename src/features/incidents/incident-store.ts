@@ -20,7 +20,7 @@ import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import { type Incident, isActive } from './incidents.ts'
-import type { PendingProblem } from './separate-expected.ts'
+import type { ExpectedProblem } from './separate-expected.ts'
 
 const retentionSeconds = 180 * 24 * 3600
 /** How long a resolved incident still accepts events. */
@@ -82,7 +82,7 @@ export interface ReadPosition {
   /** The position as it is stored in Redis. `commit` compares this to detect a concurrent change. */
   raw: string
   /** The ongoing problems that aren't incidents because a job was expected to cause them. */
-  pending: readonly PendingProblem[]
+  expectedProblems: readonly ExpectedProblem[]
   /** Set if the stored position doesn't have our signature, which means that someone else wrote to Redis. */
   isForged?: true
 }
@@ -91,7 +91,7 @@ export interface ReadPosition {
 export interface CommittedEvents {
   from: ReadPosition
   to: number
-  pending: readonly PendingProblem[]
+  expectedProblems: readonly ExpectedProblem[]
 }
 
 /**
@@ -160,13 +160,14 @@ export class IncidentStore {
 
   async readPosition(cluster: string): Promise<ReadPosition> {
     const raw = (await this.#redis.get(this.#key(`cursor:${cluster}`))) ?? ''
-    if (raw === '') return { cursor: 0, raw, pending: [] }
-    const position = this.#recordCrypto.unwrap<Pick<ReadPosition, 'cursor' | 'pending'>>(
+    if (raw === '') return { cursor: 0, raw, expectedProblems: [] }
+    const position = this.#recordCrypto.unwrap<{ cursor: number; pending: readonly ExpectedProblem[] }>(
       'incident-cursor',
       cluster,
       raw,
     )
-    return position ? { ...position, raw } : { cursor: 0, raw, pending: [], isForged: true }
+    if (!position) return { cursor: 0, raw, expectedProblems: [], isForged: true }
+    return { cursor: position.cursor, raw, expectedProblems: position.pending }
   }
 
   /**
@@ -193,7 +194,7 @@ export class IncidentStore {
     ])
     const keys = [...sharedNames.map(this.#key), ...changes.map(({ after }) => this.#incidentKey(after.id))]
     const sealedCursor = read
-      ? this.#recordCrypto.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending })
+      ? this.#recordCrypto.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.expectedProblems })
       : ''
     const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), retentionSeconds, cluster]
 

@@ -140,7 +140,7 @@ export class IncidentUpdater {
 
   /**
    * Applies events that don't come from the watcher, such as those from a drill or from starting the cluster after a
-   * shutdown. The watcher's pending events are applied first. Reporting the same events again has no effect.
+   * shutdown. The watcher's earlier events are applied first. Reporting the same events again has no effect.
    */
   async report(events: readonly ClusterEvent[]): Promise<void> {
     await this.processEvents()
@@ -153,13 +153,13 @@ export class IncidentUpdater {
     const position = await store.readPosition(cluster)
     if (position.isForged) return this.#skipForgedPosition(position)
 
-    // Even without new events, we have to check the `pending` problems. These are problems that a job expected, such as
-    // the loss of a node that it reboots, and they become unexpected if they last too long.
+    // Even without new events, we have to check the ongoing problems that a job expected, such as the loss of a
+    // node that it reboots. They become unexpected if they last too long.
     const logged = await events.read(position.cursor, maxEventsPerBatch)
-    if (logged.length === 0 && position.pending.length === 0) return 'caught-up'
+    if (logged.length === 0 && position.expectedProblems.length === 0) return 'caught-up'
 
     const newEvents = logged.map(({ event }) => event)
-    const { expected, unexpected, pending } = await this.#separateExpected(newEvents, position)
+    const { expected, unexpected, expectedProblems } = await this.#separateExpected(newEvents, position)
     if (logged.length === 0 && unexpected.length === 0) return 'caught-up'
 
     // Show the expected events before committing, so that a crash repeats them instead of losing them.
@@ -167,7 +167,7 @@ export class IncidentUpdater {
 
     const eventsToApply = addStorageDependents ? await addStorageDependents(unexpected) : unexpected
     const lastCursor = logged.at(-1)?.cursor ?? position.cursor
-    return this.#applyAndCommit(eventsToApply, { from: position, to: lastCursor, pending })
+    return this.#applyAndCommit(eventsToApply, { from: position, to: lastCursor, expectedProblems })
   }
 
   async #showExpected(expectation: Expectation, event: ClusterEvent): Promise<void> {
@@ -184,18 +184,18 @@ export class IncidentUpdater {
     const { store, events, cluster, audit } = this.#options
     await audit({ kind: 'forged', cluster, result: 'forged-incident-cursor' })
     const { lastCursor } = await events.loadState()
-    await store.commit(cluster, [], { from: position, to: lastCursor, pending: [] })
+    await store.commit(cluster, [], { from: position, to: lastCursor, expectedProblems: [] })
     return 'skipped'
   }
 
   /** Splits the events into those that running jobs expect and those that should be applied to incidents. */
-  async #separateExpected(events: readonly ClusterEvent[], { pending }: ReadPosition) {
+  async #separateExpected(events: readonly ClusterEvent[], { expectedProblems }: ReadPosition) {
     const { now, expectations } = this.#options
     // Leave out power cuts, which say nothing about whether the cluster is behaving as its jobs expect.
     const incidents = (await this.#readRecent()).filter((incident) => !isPowerCut(incident))
     const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
     const namedEvents = await this.#observer.addGuestNames(events)
-    return separateExpected(namedEvents, await expectations(), { pending, problems, now: now() })
+    return separateExpected(namedEvents, await expectations(), { expectedProblems, problems, now: now() })
   }
 
   /** Applies the events to the incidents and commits them, along with the new log position in `consumed`, if any. */
@@ -237,12 +237,12 @@ export class IncidentUpdater {
     this.#nextRefreshAt = performance.now() + restMs
 
     // Check the problems that jobs expected. If one lasts too long, it becomes an incident without any new event.
-    const { pending } = await store.readPosition(cluster)
-    if (pending.length > 0) await this.processEvents()
+    const { expectedProblems } = await store.readPosition(cluster)
+    if (expectedProblems.length > 0) await this.processEvents()
 
     const recent = await this.#readRecent()
     const open = recent.filter(isUnresolved)
-    if (open.length > 0 || pending.length > 0) this.#nextRefreshAt = performance.now()
+    if (open.length > 0 || expectedProblems.length > 0) this.#nextRefreshAt = performance.now()
     this.#hasUndiagnosedFaults = open.some((incident) => listUndiagnosed(incident, incidentNow()).length > 0)
 
     // Collect errors and throw the first one at the end, so that one failing incident doesn't block the others.

@@ -365,7 +365,7 @@ export interface Incidents {
   list(filter: { cluster?: string; live?: boolean; limit?: number }): Promise<Incident[]>
   get(id: string): Promise<Incident | undefined>
   /** Lists the ongoing problems that aren't incidents because a job was expected to cause them. */
-  listPending(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>
+  listExpectedProblems(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>
   /** Returns the incident that the card with this key shows, if any. */
   ofCard(card: string): Promise<Incident | undefined>
   /** Writes an action to the audit log, applies it, and updates all of the incident's cards. */

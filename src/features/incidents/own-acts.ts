@@ -141,7 +141,7 @@ async function readRunningJobs({ services, cluster }: Context, sids: readonly st
 
 /**
  * Keeps the outages that still explain a node's state. A node that a job shut down may have come back and failed since.
- * We can tell that it hasn't if its loss is still one of the job's pending problems.
+ * We can tell that it hasn't if its loss is still one of the job's expected problems.
  */
 async function filterCurrentOutages(
   { services, cluster }: Context,
@@ -150,13 +150,15 @@ async function filterCurrentOutages(
 ): Promise<NodeOutage[]> {
   const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
   const failedNodes = problems.filter(({ kind }) => kind.startsWith('node.')).map(({ node }) => node)
-  const pending = offlineNodes.length === 0 ? [] : await services.incidents.listPending(cluster)
+  const expectedProblems = offlineNodes.length === 0 ? [] : await services.incidents.listExpectedProblems(cluster)
 
   return outages.filter(({ node, job, isExpected }) => {
     if (failedNodes.includes(node)) return false
     // The node is online, so only a job that is still running and expects it to be off has anything to explain.
     if (!offlineNodes.includes(node)) return isExpected && isUnderWay(job)
-    return isExpected || pending.some((problem) => problem.job === job.id && problem.event.kind === 'node.lost')
+    return (
+      isExpected || expectedProblems.some((problem) => problem.job === job.id && problem.event.kind === 'node.lost')
+    )
   })
 }
 

@@ -3,13 +3,13 @@
  *
  * A job that reboots a node or moves a guest first stores an expectation: which events it will cause, and until when.
  * For example, during `node reboot pve2` the event `node.lost` for pve2 is expected and alerts nobody. Its problem
- * stays "pending" until `node.back` arrives. If the node isn't back by the predicted time, we return the same event as
- * unexpected, and it opens an incident after all.
+ * is kept until `node.back` arrives. If the node isn't back by the predicted time, we return the same
+ * event as unexpected, and it opens an incident after all.
  *
  * The watcher, which produces the events, reports many problems only once they have lasted a while. So we attribute a
  * problem to the job that was running when it began, not when it was reported.
  *
- * The caller stores the pending problems together with its position in the event log, so none are lost in a crash.
+ * The caller stores the expected problems together with its position in the event log, so none are lost in a crash.
  */
 import { followsFromOutage } from '../../cluster/ceph/outage-checks.ts'
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
@@ -25,7 +25,7 @@ import { matchEndedProblems, toProblem } from './effects.ts'
 import type { Problem } from './incidents.ts'
 
 /** An expected problem that isn't over yet. */
-export interface PendingProblem {
+export interface ExpectedProblem {
   job: string
   event: ClusterEvent
   /**
@@ -35,8 +35,8 @@ export interface PendingProblem {
 }
 
 interface SeparationState {
-  /** The pending problems that the previous call returned. */
-  pending: readonly PendingProblem[]
+  /** The expected problems that the previous call returned. */
+  expectedProblems: readonly ExpectedProblem[]
   /**
    * The open problems of incidents. An event that ends one is always passed on to the incident, even if it is expected.
    */
@@ -48,17 +48,17 @@ interface SeparationState {
 interface SeparatedEvents {
   expected: { of: Expectation; event: ClusterEvent }[]
   unexpected: ClusterEvent[]
-  pending: PendingProblem[]
+  expectedProblems: ExpectedProblem[]
 }
 
 /**
- * Separates the events that jobs expected from the others, which go into incidents. An expected problem stays `pending`
+ * Separates the events that jobs expected from the others, which go into incidents. An expected problem stays listed
  * until it ends. If it lasts longer than its job predicted, it is returned as unexpected.
  */
 export function separateExpected(
   events: readonly ClusterEvent[],
   expectations: readonly Expectation[],
-  { pending: pendingBefore, problems, now }: SeparationState,
+  { expectedProblems: problemsBefore, problems, now }: SeparationState,
 ): SeparatedEvents {
   const byJob = new Map(expectations.map((expectation) => [expectation.job, expectation]))
   // Try the newest job first. A job that just ended still expects its problems to end, but a running job has priority.
@@ -66,22 +66,22 @@ export function separateExpected(
 
   const expected: SeparatedEvents['expected'] = []
   const unexpected: ClusterEvent[] = []
-  let pending = reassignToClusterJob(pendingBefore, expectations.find(findWholeClusterChange))
+  let expectedProblems = reassignToClusterJob(problemsBefore, expectations.find(findWholeClusterChange))
 
   for (const event of events) {
     const isEnded = matchEndedProblems(event)
-    const ended = pending.filter((problem) => isEnded(toProblem(problem.event)!))
+    const ended = expectedProblems.filter((problem) => isEnded(toProblem(problem.event)!))
     const hasNoProblem = problems.length === 0 && !unexpected.some(isProblem)
 
     // The end of an expected problem belongs to the job that caused it, even if that job no longer expects anything.
     const expectation =
-      newestFirst.find((candidate) => isExpected(event, candidate, { pending, hasNoProblem })) ??
+      newestFirst.find((candidate) => isExpected(event, candidate, { expectedProblems, hasNoProblem })) ??
       byJob.get(ended[0]?.job ?? '')
 
-    pending = pending.filter((problem) => !ended.includes(problem))
+    expectedProblems = expectedProblems.filter((problem) => !ended.includes(problem))
     if (expectation) {
       expected.push({ of: expectation, event })
-      pending.push(...listPending(event, expectation))
+      expectedProblems.push(...listExpectedProblems(event, expectation))
     }
     // An expected event goes no further, unless it also ends a problem that an incident is tracking.
     if (expectation && !problems.some(isEnded)) continue
@@ -91,26 +91,26 @@ export function separateExpected(
     unexpected.push(expectation || continuesProblem ? event : markDuringJob(event, newestFirst))
   }
 
-  // Finally, turn the pending problems that have lasted too long into unexpected events.
-  const late = pending.filter(({ job, event }) => isLate(event, byJob.get(job), now))
+  // Finally, turn the expected problems that have lasted too long into unexpected events.
+  const late = expectedProblems.filter(({ job, event }) => isLate(event, byJob.get(job), now))
   return {
     expected,
     unexpected: [...late.map(markLate), ...unexpected],
-    pending: pending.filter((problem) => !late.includes(problem)),
+    expectedProblems: expectedProblems.filter((problem) => !late.includes(problem)),
   }
 }
 
 /** Hands the problems of an earlier shutdown or start of the whole cluster over to the current such job. */
 function reassignToClusterJob(
-  pending: readonly PendingProblem[],
+  expectedProblems: readonly ExpectedProblem[],
   wholeCluster: Expectation | undefined,
-): PendingProblem[] {
-  if (!wholeCluster) return [...pending]
-  return pending.map((problem) => (problem.isOfWholeCluster ? { ...problem, job: wholeCluster.job } : problem))
+): ExpectedProblem[] {
+  if (!wholeCluster) return [...expectedProblems]
+  return expectedProblems.map((problem) => (problem.isOfWholeCluster ? { ...problem, job: wholeCluster.job } : problem))
 }
 
 /** Returns the problem that an expected event begins, if we need to wait for it to end. */
-function listPending(event: ClusterEvent, expectation: Expectation): PendingProblem[] {
+function listExpectedProblems(event: ClusterEvent, expectation: Expectation): ExpectedProblem[] {
   const { job } = expectation
   if (!isProblem(event)) return []
   if (!findWholeClusterChange(expectation)) return [{ job, event }]
@@ -127,7 +127,7 @@ function listPending(event: ClusterEvent, expectation: Expectation): PendingProb
  */
 const replicationRetryMs = 35 * 60_000
 
-/** Returns whether a pending problem has lasted longer than its job allows. */
+/** Returns whether an expected problem has lasted longer than its job allows. */
 function isLate(problem: ClusterEvent, expectation: Expectation | undefined, now: number): boolean {
   if (!expectation) return true
   if (expectation.succeeded && isMeantToRemain(problem, expectation)) return false
@@ -137,13 +137,13 @@ function isLate(problem: ClusterEvent, expectation: Expectation | undefined, now
 }
 
 /** Marks a problem as having outlasted its job. We drop `planned`, which would lower the severity. */
-function markLate({ job, event }: PendingProblem): ClusterEvent {
+function markLate({ job, event }: ExpectedProblem): ClusterEvent {
   const { planned: _, ...unplanned } = event
   return { ...unplanned, beyond: { job, why: 'late' } }
 }
 
 interface Situation {
-  pending: readonly PendingProblem[]
+  expectedProblems: readonly ExpectedProblem[]
   /** True if there is no open problem, either in an incident or among the unexpected events so far. */
   hasNoProblem: boolean
 }
@@ -156,7 +156,11 @@ interface Situation {
  * - Before `overBy`, shortly after the job, only some events are, such as a recovery while nothing else is wrong.
  * - At any time, it is expected if it follows from a problem that the job meant to leave behind.
  */
-function isExpected(event: ClusterEvent, expectation: Expectation, { pending, hasNoProblem }: Situation): boolean {
+function isExpected(
+  event: ClusterEvent,
+  expectation: Expectation,
+  { expectedProblems, hasNoProblem }: Situation,
+): boolean {
   const seenAt = event.seenAt ?? 0
   const changes = expectation.changes.filter((change) => matchesChange(event, change))
   const beganAt = getBeginning(event)
@@ -176,7 +180,7 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
   }
 
   // For example, the job shut a node down for good, and HA fences that node later.
-  const ownProblems = pending.filter(({ job }) => job === expectation.job)
+  const ownProblems = expectedProblems.filter(({ job }) => job === expectation.job)
   return isLasting && ownProblems.some((problem) => isMeantToRemain(problem.event, expectation))
 }
 

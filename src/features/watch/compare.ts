@@ -11,8 +11,9 @@
  * on a new node was recovered or migrated. That decision is made in services.ts, which reports `guest.recovered`, and
  * recovery.ts reports `guest.running` once the guest has really started.
  *
- * Each `compare…` step reads a state, reports its events to the collector, and returns the new value of its own field.
- * No state is modified. A step that needs an earlier step's result is given a copy of the state that includes it.
+ * The `compare…` steps read a state and report their events to the collector. Most return the new value of their own
+ * field. The previous state is never modified, but the new nodes, HA services and guests are shared with later steps,
+ * which may edit them. A step that needs another earlier result is given a copy of the state that includes it.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareBoots, listAwaitedBoots } from './boots.ts'

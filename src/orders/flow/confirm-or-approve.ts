@@ -42,8 +42,8 @@ import { findNameFault } from '../typed-name.ts'
 import { findDependencies } from '../waiting/dependencies.ts'
 import { findSecondThoughts } from '../waiting/second-thoughts.ts'
 import { deferAnswer } from '../waiting/wait-clicks.ts'
-import { withClaim } from './claim.ts'
 import { validApprovals } from './deciders.ts'
+import { withOrderLock } from './order-lock.ts'
 
 /**
  * Validates a confirmation or approval. Then either defers it until related work has finished, or applies it.
@@ -257,7 +257,7 @@ class ValidClick {
         text: interpolate(strings.common.approvedBy, { who }),
       }))
     }
-    await withClaim(this.#pending, services, work, { by: this.#click.identity, at: services.now() })
+    await withOrderLock(this.#pending, services, work, { by: this.#click.identity, at: services.now() })
   }
 
   async #audit(kind: 'confirmed' | 'approved', details: { approvals: Identity[]; result?: 'alone' }): Promise<void> {

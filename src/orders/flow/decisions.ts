@@ -20,10 +20,10 @@ import { auditOrder } from '../planning.ts'
 import { refuseIfRemoved } from '../removed-since.ts'
 import { formatFormLine } from '../request.ts'
 import { runWithoutQuestion } from '../waiting/wait-clicks.ts'
-import { withClaim } from './claim.ts'
 import { confirmOrApprove } from './confirm-or-approve.ts'
 import { checkDecider } from './deciders.ts'
 import { followPlan, planOrWait } from './execute.ts'
+import { withOrderLock } from './order-lock.ts'
 
 /** The buttons that end an order without running it. */
 const decliningButtons: readonly ActionId[] = ['cancel', 'form.cancel', 'reject']
@@ -124,7 +124,7 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
     if (result.status === 'waiting') return
 
     const decision: Decision = { by: click.identity, at: services.now() }
-    await withClaim(pending, services, (claimed) => followPlan(result, services, claimed), decision)
+    await withOrderLock(pending, services, (locked) => followPlan(result, services, locked), decision)
   } catch (error) {
     if (error instanceof UserError) await showFormRefusal(error, click, pending, services)
     throw error

@@ -37,7 +37,7 @@ import { dropLine } from '../waiting/drop-line.ts'
 import { findNeededWork, refuseMistypedName } from '../waiting/needed-work.ts'
 import { type OrderOutcome, readOutcomes } from '../waiting/order-outcome.ts'
 import { deferOrder } from '../waiting/wait.ts'
-import { withClaim } from './claim.ts'
+import { withOrderLock } from './order-lock.ts'
 import { withPageButton } from './page-for-role.ts'
 import { startChange } from './start-change.ts'
 
@@ -139,7 +139,7 @@ export async function followPlan(
   }
 }
 
-/** Adds what any answer can have: buttons for the next setup step and for paging someone, and an urgent notice. */
+/** Adds what any answer can have: buttons for the next setup step and for paging someone, and what features add. */
 async function buildAnswerCard(answer: Answer, order: Order, services: DispatchServices): Promise<Message> {
   const { isPrivate: _isPrivate, ...content } = answer
   const withNextStep = await services.nextSteps.addToResult({ state: 'info', ...content }, order, services)
@@ -181,7 +181,7 @@ export async function resumeOrder(pending: PendingOrder, services: DispatchServi
   }
   if (result.status === 'waiting') return
 
-  await withClaim(pending, services, (claimed) => followPlan(result, services, claimed))
+  await withOrderLock(pending, services, (locked) => followPlan(result, services, locked))
 }
 
 /** Returns the first work that the order waited for and that has failed or been cancelled. */

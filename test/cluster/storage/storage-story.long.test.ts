@@ -411,7 +411,7 @@ describe('errors, in the language of the reader', () => {
     expect(card.error?.says).toMatch(es)
     expect(card.error?.hint).toMatch(hint)
     // The same end as another reader has it.
-    const { error } = await installation.runs.view(id)
+    const { error } = await installation.jobStore.status(id)
     const own = (catalogue.worker(order.worker) as Worker).text.en.errors
     const told = toMessageError(strings.en, own, UserError.unchecked(error!.code, error!.values), { job: id })
     expect(told.says).toMatch(en)

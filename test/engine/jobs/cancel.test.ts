@@ -62,22 +62,22 @@ describe.concurrent('cancelling', () => {
 
   test('a job that could not be removed from the queue ends without waiting for its lock', async () => {
     const middle = gate()
-    const { worker, order, ended, runs } = installationWith({ look: () => middle.pass() })
+    const { worker, order, ended, jobStore } = installationWith({ look: () => middle.pass() })
     worker()
     await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
     const second = await order({ worker: 'start', payload: { vmid: 100 } })
-    await runs.askToCancel(second, 'web:ana')
+    await jobStore.askToCancel(second, 'web:ana')
     expect(await ended(second)).toMatchObject({ state: 'cancelled' })
     middle.open()
   })
 
   test('a running job stops its Proxmox task, in whatever process, and lists what was left behind', async () => {
-    const { worker, order, ended, jobService, card, cluster, runs, locks } = installationWith()
+    const { worker, order, ended, jobService, card, cluster, jobStore, locks } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.view(id)).progress?.label === 'Act' && cluster.taskList[0], 'the task')
+    await until(async () => (await jobStore.status(id)).progress?.label === 'Act' && cluster.taskList[0], 'the task')
     expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
     expect(cluster.writes.map(({ call }) => call)).toEqual(['guestPower', 'stopTask'])
@@ -113,11 +113,11 @@ describe.concurrent('cancelling', () => {
   })
 
   test('while nobody runs it: the next process stops what the dead one began', async () => {
-    const { worker, order, ended, jobService, cluster, runs, expireLocks } = installationWith()
+    const { worker, order, ended, jobService, cluster, jobStore, expireLocks } = installationWith()
     cluster.endsAtOnce = false
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    await until(async () => (await jobStore.upids(id)).length === 1, 'the task')
     await first.die()
     expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
     await expireLocks(id)
@@ -148,14 +148,14 @@ describe.concurrent('cancelling', () => {
   })
 
   test('follows a task whose stop is refused, and shows the refusal with the result', async () => {
-    const { waitForCardText, worker, order, ended, jobService, card, cluster, runs } = installationWith()
+    const { waitForCardText, worker, order, ended, jobService, card, cluster, jobStore } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => {
       if (call === 'stopTask') throw new Error('Permission check failed')
     }
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    await until(async () => (await jobStore.upids(id)).length === 1, 'the task')
     await jobService.cancel(id, 'web:ana')
     await waitForCardText(id, 'Permission check failed')
     cluster.end(cluster.taskList[0]!, 'OK')
@@ -171,11 +171,11 @@ describe.concurrent('cancelling', () => {
     ['OK', { state: 'warning', title: '100 runs', fields: [tooLate] }],
     ['got timeout', { state: 'failed', error: { raw: 'got timeout' } }],
   ] as const)('an unstoppable task keeps its lock over a restart, and its end %s is shown', async ([exit, result]) => {
-    const { worker, order, ended, jobService, card, cluster, runs, locks, expireLocks, waitForCardText } =
+    const { worker, order, ended, jobService, card, cluster, jobStore, locks, expireLocks, waitForCardText } =
       unstoppableInstallation()
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    await until(async () => (await jobStore.upids(id)).length === 1, 'the task')
     await first.die()
     expect(await jobService.cancel(id, 'web:ana')).toBe('finishing')
     await expireLocks(id)
@@ -190,11 +190,11 @@ describe.concurrent('cancelling', () => {
   })
 
   test('gives up a task whose node stays silent, and says that its result is unknown', async () => {
-    const { worker, order, ended, jobService, card, cluster, runs } = unstoppableInstallation()
+    const { worker, order, ended, jobService, card, cluster, jobStore } = unstoppableInstallation()
     let aheadMs = 0
     worker({ now: () => Date.now() + aheadMs })
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    await until(async () => (await jobStore.upids(id)).length === 1, 'the task')
     cluster.reading = () => {
       aheadMs += 60_000
       throw new Unavailable('node-unreachable', { service: 'Proxmox main' })
@@ -210,7 +210,9 @@ describe.concurrent('cancelling', () => {
 
   test('that nobody of ours has wished is not believed', async () => {
     const middle = gate()
-    const { worker, order, ended, redis, prefix, recordCrypto, runs } = installationWith({ look: () => middle.pass() })
+    const { worker, order, ended, redis, prefix, recordCrypto, jobStore } = installationWith({
+      look: () => middle.pass(),
+    })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
@@ -219,7 +221,7 @@ describe.concurrent('cancelling', () => {
       await redis.hset(`${prefix}:run:${id}`, 'cancel', wish)
       expect(await redis.publish(`${prefix}:cancel`, id)).toBeGreaterThan(0)
     }
-    expect(await runs.read(id, 'cancel')).toBeUndefined()
+    expect(await jobStore.read(id, 'cancel')).toBeUndefined()
     middle.open()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
   })

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { describeLaterWork } from '../../../src/core/work/held-guests.ts'
 import type { OwnJob, OwnWork, WorkFilter } from '../../../src/core/work/own-work.ts'
+import type { JobRecord } from '../../../src/engine/jobs/job-store.ts'
 import { findEarlierJob } from '../../../src/engine/jobs/locking/earlier-job.ts'
-import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 
 const catalogue = await loadCatalogue()
 const removal = {

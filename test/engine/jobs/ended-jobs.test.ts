@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { EndedJobs, orderLifetimeMs, startedOrderLifetimeMs } from '../../../src/engine/jobs/ended-jobs.ts'
-import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
+import type { JobRecord } from '../../../src/engine/jobs/job-store.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
 import { asVerified } from '../../commands/fixtures/fake-steps.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
@@ -97,18 +97,21 @@ describe('somebody who can write to Redis', () => {
       await place.jobService.queue.add('count', {}, { jobId: record.id })
     }
     const ended = (id: string) =>
-      until(async () => ((await place.runs.view(id)).endedAt ? place.runs.view(id) : undefined), `${id} to end`)
+      until(
+        async () => ((await place.jobStore.status(id)).endedAt ? place.jobStore.status(id) : undefined),
+        `${id} to end`,
+      )
     const sealedOrder = (id: string) => place.redis.hget(`${prefix}:run:${id}`, 'record') as Promise<string>
     return { ...place, done, ended, sealedOrder, queuedAgain }
   }
 
   test('cannot have an ended job run again', async () => {
-    const { worker, order, ended, sealedOrder, queuedAgain, runs, done, audited } = counting()
+    const { worker, order, ended, sealedOrder, queuedAgain, jobStore, done, audited } = counting()
     worker(new EndedJobs(folder, Date.now))
     const id = await order('count')
     const sealed = await sealedOrder(id)
     expect(await ended(id)).toMatchObject({ state: 'ok' })
-    const record = (await runs.record(id))!
+    const record = (await jobStore.record(id))!
     await until(async () => (await new EndedJobs(folder, Date.now).of(id)) === 'ok', 'its end to be noted')
     await queuedAgain(record, sealed)
     expect(await ended(id)).toMatchObject({ state: 'ok' })
@@ -120,20 +123,20 @@ describe('somebody who can write to Redis', () => {
     const other = await elsewhere.order('count')
     const itsOrder = await elsewhere.sealedOrder(other)
     await elsewhere.ended(other)
-    await elsewhere.queuedAgain((await elsewhere.runs.record(other))!, itsOrder)
+    await elsewhere.queuedAgain((await elsewhere.jobStore.record(other))!, itsOrder)
     await until(async () => elsewhere.done.length === 2, 'the job to run twice')
   })
 
   test('cannot have an old order begun: it ends, and says why', async () => {
-    const { worker, order, ended, done, jobService, runs } = counting()
+    const { worker, order, ended, done, jobService, jobStore } = counting()
     const queue = jobService.queue
     await queue.pause()
     const id = await order('count')
-    const record = (await runs.record(id))!
+    const record = (await jobStore.record(id))!
     // Signed a day ago.
     const old = { ...record, createdAt: Date.now() - orderLifetimeMs - 1000 }
-    await runs.redis.del(`${runs.prefix}:run:${id}`)
-    await runs.create(old)
+    await jobStore.redis.del(`${jobStore.prefix}:run:${id}`)
+    await jobStore.create(old)
     await queue.resume()
     worker(new EndedJobs(folder, Date.now))
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'order-too-old', values: { hours: 24 } } })

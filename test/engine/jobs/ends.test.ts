@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
-import { Runs } from '../../../src/engine/jobs/runs.ts'
+import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { visibleText } from '../../card-text.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
@@ -193,11 +193,11 @@ describe.concurrent('a job whose process', () => {
   })
 
   test('is stopped for an update, again and again, goes on in the next one at once and has failed at nothing', async () => {
-    const { worker, order, ended, cluster, runs, redis, prefix } = installationWith()
+    const { worker, order, ended, cluster, jobStore, redis, prefix } = installationWith()
     cluster.endsAtOnce = false
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     const isRun = async () =>
-      (await runs.upids(id)).length === 1 && (await redis.exists(`${prefix}:jobs:${id}:lock`)) === 1
+      (await jobStore.upids(id)).length === 1 && (await redis.exists(`${prefix}:jobs:${id}:lock`)) === 1
     for (let update = 1; update <= 7; update++) {
       const process = worker()
       await until(isRun, `it to run before update ${update}`)
@@ -234,11 +234,11 @@ describe.concurrent('a job whose process', () => {
   })
 
   test('is frozen does not take the task from under its successor when it thaws', async () => {
-    const { worker, order, ended, expireLocks, lostJobs, cluster, runs, redis, prefix } = installationWith()
+    const { worker, order, ended, expireLocks, lostJobs, cluster, jobStore, redis, prefix } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    await until(async () => (await jobStore.upids(id)).length === 1, 'the task')
     const lock = `${prefix}:jobs:${id}:lock`
     const token = await redis.get(lock)
     await expireLocks(id)
@@ -255,7 +255,7 @@ describe.concurrent('the retry button', () => {
   const noSpace = 'no space left on device'
 
   test('runs a failed job again on the same card, under a new id, with an effect of its own', async () => {
-    const { worker, order, ended, cluster, jobService, card, runs } = installationWith()
+    const { worker, order, ended, cluster, jobService, card, jobStore } = installationWith()
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, noSpace)
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -266,7 +266,7 @@ describe.concurrent('the retry button', () => {
     expect(await ended(again!.id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(2)
     expect(await card(id)).toMatchObject({ state: 'ok', job: again!.id })
-    expect(await runs.view(id)).toMatchObject({ state: 'failed' })
+    expect(await jobStore.status(id)).toMatchObject({ state: 'failed' })
     expect(await jobService.retry(id, 'web:luis')).toBeUndefined()
   })
 
@@ -325,10 +325,15 @@ test('as soon as a card says that its job failed, the job no longer counts as ru
   })
   // The worker stands still between storing the card and storing the end of the job.
   const held = gate()
-  const { setView } = Runs.prototype
-  const spy = vi.spyOn(Runs.prototype, 'setView').mockImplementation(async function (this: Runs, id, view, token) {
-    if (id === 'j-held' && view.endedAt !== undefined) await held.pass()
-    return setView.call(this, id, view, token)
+  const { setStatus } = JobStore.prototype
+  const spy = vi.spyOn(JobStore.prototype, 'setStatus').mockImplementation(async function (
+    this: JobStore,
+    id,
+    status,
+    token,
+  ) {
+    if (id === 'j-held' && status.endedAt !== undefined) await held.pass()
+    return setStatus.call(this, id, status, token)
   })
   onTestFinished(() => spy.mockRestore())
   worker()

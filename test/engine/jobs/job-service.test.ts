@@ -1,7 +1,7 @@
 /** Tests how jobs are queued, listed, cancelled and retried while no worker process runs. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { JobService } from '../../../src/engine/jobs/job-service.ts'
-import type { JobRecord, View } from '../../../src/engine/jobs/runs.ts'
+import type { JobRecord, JobStatus } from '../../../src/engine/jobs/job-store.ts'
 import { recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { strings } from '../../fixtures/toy-installation.ts'
@@ -25,10 +25,10 @@ function openSite() {
   const jobs = new JobService({ ...site, strings, nameOf, now: () => site.clock.ms, taskLog, ended: ended as never })
   onTestFinished(() => jobs.close())
 
-  async function queue(order: Partial<JobRecord> = {}, endedAs?: View['state']): Promise<void> {
+  async function queue(order: Partial<JobRecord> = {}, endedAs?: JobStatus['state']): Promise<void> {
     site.clock.ms += 1
     const id = await site.order({ worker: 'scripted', payload: {}, id: jobId, ...order }, jobs)
-    if (endedAs) await site.runs.setView(id, { state: endedAs, endedAt: site.clock.ms })
+    if (endedAs) await site.jobStore.setStatus(id, { state: endedAs, endedAt: site.clock.ms })
   }
   return { ...site, jobs, queue, taskLog, endedOnHost: ended.add }
 }
@@ -59,16 +59,16 @@ describe('queueing', () => {
   })
 
   test('again repairs a lost queue entry, but not that of a job that has ended', async () => {
-    const { queue, jobs, runs } = openSite()
+    const { queue, jobs, jobStore } = openSite()
     await queue()
-    const record = (await runs.record(jobId))!
+    const record = (await jobStore.record(jobId))!
     await jobs.queue.remove(jobId)
 
     expect(await jobs.enqueue(record)).toEqual({ added: false, position: 1 })
     expect(await jobs.isQueued(jobId)).toBe(true)
 
     await jobs.queue.remove(jobId)
-    await runs.setView(jobId, { state: 'ok', endedAt: 1 })
+    await jobStore.setStatus(jobId, { state: 'ok', endedAt: 1 })
     await jobs.enqueue(record)
     expect(await jobs.isQueued(jobId)).toBe(false)
   })
@@ -95,12 +95,12 @@ describe('queueing', () => {
   })
 
   test('a released lock wakes the job that is next in line', async () => {
-    const { queue, jobs, locks, runs, clock } = openSite()
+    const { queue, jobs, locks, jobStore, clock } = openSite()
     await queue()
     await queue({ id: 'j-next', dueAtMs: clock.ms + hourMs })
     await locks.joinLine('main:ha', 'j-next', clock.ms)
 
-    await jobs.releaseLocks((await runs.record(jobId))!)
+    await jobs.releaseLocks((await jobStore.record(jobId))!)
 
     expect(await jobs.queue.getJobState('j-next')).toBe('waiting')
   })
@@ -175,14 +175,14 @@ describe('cancelling', () => {
   })
 
   test('a job that has begun wakes it, and leaves its end to a worker process', async () => {
-    const { queue, jobs, leaveBehind, runs, clock } = openSite()
+    const { queue, jobs, leaveBehind, jobStore, clock } = openSite()
     await queue({ dueAtMs: clock.ms + hourMs })
     await leaveBehind('step:look', { result: true })
 
     expect(await jobs.cancel(jobId, 'web:luis')).toBe('stopping')
 
     expect(await jobs.queue.getJobState(jobId)).toBe('waiting')
-    expect(await runs.summary(jobId)).toMatchObject({ view: { state: 'queued' }, cancelledBy: 'web:luis' })
+    expect(await jobStore.summary(jobId)).toMatchObject({ status: { state: 'queued' }, cancelledBy: 'web:luis' })
   })
 
   test.each([
@@ -220,7 +220,7 @@ describe('retrying', () => {
   })
 
   test('a cancelled job makes a new one in the name of the user who retries', async () => {
-    const { queue, jobs, runs, card, readAudit, clock } = openSite()
+    const { queue, jobs, jobStore, card, readAudit, clock } = openSite()
     const node = { name: 'Node', value: 'pve1' }
     await queue({ shows: [node, { name: 'Decision', value: 'Started again by ana' }] }, 'cancelled')
     clock.ms += hourMs
@@ -228,7 +228,7 @@ describe('retrying', () => {
     expect(await jobs.retry(jobId, 'web:luis')).toEqual({ id: 'j-1-r1' })
 
     const requester = { requester: 'web:luis', requesterName: 'luis' }
-    expect(await runs.record('j-1-r1')).toMatchObject({ ...requester, run: 1, createdAt: clock.ms })
+    expect(await jobStore.record('j-1-r1')).toMatchObject({ ...requester, run: 1, createdAt: clock.ms })
     const fields = [node, { name: 'Decision', value: 'Started again by luis' }]
     expect(await card(jobId)).toMatchObject({ state: 'queued', job: 'j-1-r1', fields })
     expect(await readAudit()).toMatchObject([{ kind: 'retried', who: { identity: 'web:luis' }, job: 'j-1-r1' }])

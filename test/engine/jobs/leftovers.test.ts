@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { PowerDeviceError, switchOnByDevice } from '../../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../../src/core/errors.ts'
-import { UnreadResult, unobserved } from '../../../src/core/observed.ts'
+import { ReadBackFailed, unobserved } from '../../../src/core/observed.ts'
 import type { ChangeRequest } from '../../../src/core/step-runner.ts'
 import { defineStep } from '../../../src/core/steps.ts'
 import type { PartResult } from '../../../src/core/worker.ts'
@@ -159,7 +159,7 @@ describe.concurrent('the card of a failed job', () => {
 
 describe.concurrent('a result that could not be read back', () => {
   const unverified = toWorker(({ step }) =>
-    step.verify('set', () => Promise.reject(new UnreadResult(unobserved('error', 'got timeout'))), {
+    step.verify('set', () => Promise.reject(new ReadBackFailed(unobserved('error', 'got timeout'))), {
       soFar: { title: 'It runs' },
     }),
   )

@@ -123,7 +123,7 @@ describe.concurrent('jobs', () => {
   })
 
   test('are not held up by one that left the queue, or by an owner that ended without giving back', async () => {
-    const { worker, order, ended, of, locks, jobService, runs } = gated()
+    const { worker, order, ended, of, locks, jobService, jobStore } = gated()
     of(1).open()
     of(2).open()
     const first = await order({ worker: 'start', payload: { vmid: 1, locks: ['guest:7'] } })
@@ -132,15 +132,15 @@ describe.concurrent('jobs', () => {
     await locks.joinLine('main:guest:7', 'never queued', 1)
     expect(await jobService.cancel(first, 'web:ana')).toBe('left-queue')
     await locks.acquire('main:guest:7', 'never queued')
-    await runs.setView('never queued', { state: 'ok', endedAt: 1 })
+    await jobStore.setStatus('never queued', { state: 'ok', endedAt: 1 })
     worker()
     expect(await ended(second)).toMatchObject({ state: 'ok' })
-    expect(await runs.view(first)).toMatchObject({ state: 'cancelled' })
+    expect(await jobStore.status(first)).toMatchObject({ state: 'cancelled' })
     expect(await locks.holderOf('main:guest:7')).toBeUndefined()
   })
 
   test('give back their locks when they fail, and the next in line does not wait for its second', async () => {
-    const { worker, order, runs, cluster, of, locks } = gated()
+    const { worker, order, jobStore, cluster, of, locks } = gated()
     worker()
     cluster.endsAtOnce = false
     const failing = await order({ worker: 'start', payload: { vmid: 1, locks: ['guest:7'] } })
@@ -149,12 +149,12 @@ describe.concurrent('jobs', () => {
     of(1).open()
     const task = await until(() => cluster.taskList[0], 'the task')
     cluster.end(task, 'no space left on device')
-    await until(async () => (await runs.view(failing)).state === 'failed', 'the failure')
+    await until(async () => (await jobStore.status(failing)).state === 'failed', 'the failure')
     await of(2).arrived
     expect(await locks.holderOf('main:guest:7')).toBe(next)
     of(2).open()
     cluster.endsAtOnce = true
-    await until(async () => (await runs.view(next)).state === 'ok', 'the next')
+    await until(async () => (await jobStore.status(next)).state === 'ok', 'the next')
   })
 })
 

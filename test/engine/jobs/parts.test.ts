@@ -55,11 +55,11 @@ describe.concurrent('a job of parts', () => {
       ['start', ['guestPower', 'stopTask']],
       ['careful', ['guestPower']],
     ] as const) {
-      const { worker, order, ended, jobService, cluster, runs, expireLocks, waitForCardText } = installation()
+      const { worker, order, ended, jobService, cluster, jobStore, expireLocks, waitForCardText } = installation()
       cluster.endsAtOnce = false
       const first = worker()
       const id = await order({ worker: 'several', payload: { kinds: [kind, 'start'] } })
-      await until(async () => (await runs.upids(id)).length > 0, 'the task')
+      await until(async () => (await jobStore.upids(id)).length > 0, 'the task')
       await first.die()
       await jobService.cancel(id, 'web:ana')
       await expireLocks(id)

@@ -32,7 +32,7 @@ test('the button returns after a cancel and a failure, and stays away after a jo
   const message = { title: 'VM 100', state: 'info' as const, actions: [button] }
   await jobs.outbox.put({ key: pressed.card, target: 'web:general', stage: 0, message })
   const listHidden = async () => (await jobs.outbox.find(pressed.card))!.hiddenActions ?? []
-  const waitForEnd = (id: string) => until(async () => (await jobs.runs.view(id)).endedAt, `the end of ${id}`)
+  const waitForEnd = (id: string) => until(async () => (await jobs.jobStore.status(id)).endedAt, `the end of ${id}`)
 
   const cancelled = await jobs.order('failsOnce', { pressed })
   expect(await listHidden()).toEqual([button.id])

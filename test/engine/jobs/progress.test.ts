@@ -45,7 +45,7 @@ async function listShownProgress(moves: string[]): Promise<string[]> {
         } else {
           await step.run(move as 'a', async () => true, i + 1)
           const readShown = async (): Promise<Progress | undefined> => {
-            const { progress } = await site.runs.view(job.id)
+            const { progress } = await site.jobStore.status(job.id)
             return progress?.label === move ? progress : undefined
           }
           shown.push(await until(readShown, `step ${move} on the card`))

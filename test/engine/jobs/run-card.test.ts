@@ -3,9 +3,9 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Card } from '../../../src/core/cards/outbox.ts'
 import type { Progress } from '../../../src/core/message.ts'
 import type { WorkerStrings } from '../../../src/core/worker.ts'
+import type { JobRecord } from '../../../src/engine/jobs/job-store.ts'
 import { RunCard } from '../../../src/engine/jobs/run-card.ts'
 import type { RunPorts } from '../../../src/engine/jobs/run-options.ts'
-import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { strings } from '../../fixtures/toy-installation.ts'
 
 beforeEach(() => {
@@ -21,8 +21,8 @@ const toWorker = (en: WorkerStrings) => ({ steps: Object.keys(en.steps), text: {
 
 function openCard(overrides: Partial<JobRecord> = {}, shownProgress?: Progress) {
   const cards: Card[] = []
-  const runs = { setView: vi.fn(async () => {}), resetStarts: vi.fn(async () => {}) }
-  const ports = { runs, strings, outbox: { put: async (card: Card) => cards.push(card) } }
+  const jobStore = { setStatus: vi.fn(async () => {}), resetStarts: vi.fn(async () => {}) }
+  const ports = { jobStore, strings, outbox: { put: async (card: Card) => cards.push(card) } }
   const order = { card: 'c-1', target: 'slack:C1', requester: 'slack:U1', language: 'en', line: 'vm create' }
   const record = { id: 'j-1', title: 'Creating web1', shows: [], ...order, ...overrides }
   const card = new RunCard(record as JobRecord, toWorker(texts), ports as unknown as RunPorts, shownProgress)
@@ -31,11 +31,11 @@ function openCard(overrides: Partial<JobRecord> = {}, shownProgress?: Progress) 
     await vi.advanceTimersByTimeAsync(400)
     return cards.at(-1)!.message
   }
-  return { card, cards, runs, readShown }
+  return { card, cards, jobStore, readShown }
 }
 
 test('the card shows the step, the percentage and the last five lines of its task, and can be cancelled', async () => {
-  const { card, cards, runs, readShown } = openCard({ language: 'es' })
+  const { card, cards, jobStore, readShown } = openCard({ language: 'es' })
 
   card.showTask('copy', 50, ['1', '2', '3', '4', '5', '6'])
 
@@ -48,7 +48,7 @@ test('the card shows the step, the percentage and the last five lines of its tas
     actions: [{ id: 'cancel', label: 'Cancelar' }],
   })
   expect(cards).toMatchObject([{ key: 'c-1', target: 'slack:C1', stage: 30 }])
-  expect(runs.setView.mock.calls).toEqual([['j-1', { state: 'running', progress }]])
+  expect(jobStore.setStatus.mock.calls).toEqual([['j-1', { state: 'running', progress }]])
 })
 
 test('the log stays while its step lasts, and is cleared by the next step', async () => {
@@ -125,11 +125,11 @@ describe('the progress', () => {
   })
 
   test('counts as progress of the job only when the task advances', () => {
-    const { card, runs } = openCard()
+    const { card, jobStore } = openCard()
 
     for (const percent of [20, 20, 20, 60]) card.showTask('copy', percent, [])
 
-    expect(runs.resetStarts.mock.calls).toEqual([['j-1'], ['j-1']])
+    expect(jobStore.resetStarts.mock.calls).toEqual([['j-1'], ['j-1']])
   })
 
   test('counts the parts of a job, also within a round, and names their steps', () => {

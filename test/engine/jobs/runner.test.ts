@@ -5,8 +5,8 @@ import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { defineStep } from '../../../src/core/steps.ts'
 import type { PartResult, StopRequest, Worker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
+import type { JobRecord } from '../../../src/engine/jobs/job-store.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
-import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import type { Replanned } from '../../../src/orders/replan.ts'
 import { type Method, PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
@@ -49,7 +49,7 @@ describe('a job', () => {
     const site = scriptedJob(testRedis, script)
     await site.queue()
     if (hasTask) await site.leaveBehind('upid:act', site.cluster.begin('qmstart', '100', 'pve1').upid)
-    site.clock.ms = (await site.runs.record(jobId))!.createdAt + ageMs
+    site.clock.ms = (await site.jobStore.record(jobId))!.createdAt + ageMs
 
     expect((await site.run()).error?.code).toBe(code)
     expect(script).toHaveBeenCalledTimes(code ? 0 : 1)
@@ -82,7 +82,7 @@ describe('a job', () => {
     [false, 'failed'],
     [true, 'ok'],
   ])('whose rights cannot be checked, and that must restore something: %s, ends as %s', async (restores, state) => {
-    const site = scriptedJob(testRedis, newScript(), restores ? { onCancel: 'restore' } : {})
+    const site = scriptedJob(testRedis, newScript(), restores ? { onCancel: 'undo' } : {})
     await site.leaveBehind('step:look', { result: true })
 
     expect(await site.run({}, { whyNotAllowed: () => Promise.reject(proxmoxError('GET', 500)) })).toMatchObject({
@@ -139,7 +139,9 @@ describe('a job', () => {
     const locks = (payload: unknown) => ((payload as { size?: number }).size ? [] : ['guest:100'])
     const site = scriptedJob(testRedis, script, { locks })
     await site.queue({ id: 'j-earlier', drilled: { nodes: ['pve2'], vmids: [100] }, payload: { size: 1 } })
-    site.startWorker({ work: new StoredWork(site.runs, site.catalogue, new Expectations({ ...site, now: Date.now })) })
+    site.startWorker({
+      work: new StoredWork(site.jobStore, site.catalogue, new Expectations({ ...site, now: Date.now })),
+    })
     onTestFinished(middle.open)
     await middle.arrived
 
@@ -157,7 +159,7 @@ describe('a job that must restore something', () => {
   function begunJob() {
     const requests: (StopRequest | undefined)[] = []
     const script = async ({ readStopRequest }: ScriptContext) => requests.push(await readStopRequest())
-    return { ...scriptedJob(testRedis, script, { onCancel: 'restore' }), requests }
+    return { ...scriptedJob(testRedis, script, { onCancel: 'undo' }), requests }
   }
 
   test('runs although another job has its lock, and is told to stop', async () => {
@@ -211,16 +213,18 @@ describe('planning again', () => {
 
     await site.run({ payload: { size: 1 } }, { replan: async () => newPlan })
 
-    expect(script.mock.calls).toMatchObject([[{ payload: { size }, job: { mayHaveActed: storedStep !== undefined } }]])
-    expect(await site.runs.record(jobId)).toMatchObject({ payload: { size } })
+    expect(script.mock.calls).toMatchObject([
+      [{ payload: { size }, job: { mayHaveSentWrite: storedStep !== undefined } }],
+    ])
+    expect(await site.jobStore.record(jobId)).toMatchObject({ payload: { size } })
   })
 
   test.each<[string, Partial<JobRecord>, Partial<Worker>, number | string]>([
     ['keeps a cumulative plan from before it', { isCumulative: true }, {}, 1],
     ['refuses a cumulative plan that was made after it', { isCumulative: true }, {}, 'decide-again'],
     ['renews the cumulative plan of a scheduled job', { isCumulative: true, dueAtMs: Date.now() }, {}, 2],
-    ['keeps the plan if the cluster shows its change', {}, { hasActed: async () => true }, 1],
-    ['renews the plan if the cluster does not', {}, { hasActed: async () => false }, 2],
+    ['keeps the plan if the cluster shows its change', {}, { findsOwnChange: async () => true }, 1],
+    ['renews the plan if the cluster does not', {}, { findsOwnChange: async () => false }, 2],
     ['renews the plan if the worker cannot tell', {}, {}, 2],
   ])('after a loss of data %s', async (_, order, hooks, expected) => {
     let size: number | undefined
@@ -320,21 +324,21 @@ describe('a job whose request fails', () => {
     expect(sent).toEqual([100, 103])
     const errors = [{ error: { code: 'earlier' } }, { error: { code: 'proxmox-refused' } }]
     expect(results).toMatchObject([{ warnings: [] }, ...errors, { warnings: [] }])
-    expect((await site.runs.summary(jobId)).guestProgress?.failed).toEqual(['guest:101', 'guest:102'])
+    expect((await site.jobStore.summary(jobId)).guestProgress?.failed).toEqual(['guest:101', 'guest:102'])
   })
 })
 
 describe('the context of a worker', () => {
   test('describes the job, and reserves a name for the first job of its order', async () => {
     const seen: unknown[] = []
-    const site = scriptedJob(testRedis, async ({ job, claim }) => seen.push(job, await claim('vmid:105')))
+    const site = scriptedJob(testRedis, async ({ job, reserve }) => seen.push(job, await reserve('vmid:105')))
     const order = { id: 'j-1-r1', card: 'c-1', target: 'slack:C1', language: 'es', tz: 'America/Lima' } as const
 
     await site.run({ ...order, run: 1, node: 'pve3', since: 77 })
 
-    const rest = { cluster: 'main', requester: 'web:ana', attempt: 1, mayHaveActed: true }
+    const rest = { cluster: 'main', requester: 'web:ana', attempt: 1, mayHaveSentWrite: true }
     expect(seen).toEqual([{ ...order, ...rest, ordered: { node: 'pve3', at: 77 } }, true])
-    expect(await site.runs.ownerOf('main', 'vmid:105')).toBe('j-1')
+    expect(await site.jobStore.ownerOf('main', 'vmid:105')).toBe('j-1')
   })
 
   test('returns the stored result of a finished step, and keeps the rounds of a step apart', async () => {
@@ -397,7 +401,7 @@ describe('the context of a worker', () => {
 
     await site.run()
 
-    expect(await site.runs.read(jobId, 'log:UPID:1')).toEqual([
+    expect(await site.jobStore.read(jobId, 'log:UPID:1')).toEqual([
       ...lines.slice(1, -1),
       expect.not.stringContaining('hunter22'),
     ])

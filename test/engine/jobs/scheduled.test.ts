@@ -24,7 +24,7 @@ async function schedule(line: string, options: Parameters<typeof toyDispatch>[1]
   const toy = toyDispatch(testRedis, options)
   const card = await toy.say('web:ana', line)
   if ((await toy.message(card))?.state === 'waiting') await toy.click('web:ana', card, 'confirm')
-  const job = (await toy.runs.record((await toy.jobOf(card))!.id))!
+  const job = (await toy.jobStore.record((await toy.jobOf(card))!.id))!
 
   function planAfter(lateMs: number) {
     toy.clock.aheadMs = job.dueAtMs! + lateMs - Date.now()
@@ -103,7 +103,7 @@ test('a job that has waited for another one until it is late asks, and sends not
   const actedJobs = new EndedJobs(dataDir, Date.now, 'acted-jobs')
   const otherJob = gate()
   const toy = await schedule('toy change 100 at:in 2h', { hooks: { check: otherJob.pass } })
-  const { job, clock, services, cluster, order, jobService, runs, message } = toy
+  const { job, clock, services, cluster, order, jobService, jobStore, message } = toy
   await order({ worker: 'start', payload: { vmid: 100 } })
   toy.worker({
     now: services.now,
@@ -114,7 +114,7 @@ test('a job that has waited for another one until it is late asks, and sends not
 
   clock.aheadMs = 2 * hourMs
   await jobService.wakeNext(job.id)
-  await until(async () => (await runs.view(job.id)).state === 'waiting-for-lock', 'the job to wait')
+  await until(async () => (await jobStore.status(job.id)).state === 'waiting-for-lock', 'the job to wait')
   clock.aheadMs += 31 * 60_000
   otherJob.open()
 
@@ -154,12 +154,12 @@ test('a confirmation after the time does not say that the job is scheduled', asy
 })
 
 test('a job that is woken early goes on waiting', async () => {
-  const { job, jobService, runs, worker } = await schedule('toy change 100 at:in 2h')
+  const { job, jobService, jobStore, worker } = await schedule('toy change 100 at:in 2h')
   await jobService.wakeNext(job.id)
   worker()
 
   await until(async () => (await jobService.queue.getJobState(job.id)) === 'delayed', 'the job to wait again')
-  expect(await runs.hasBegun(job.id)).toBe(false)
+  expect(await jobStore.hasStoredProgress(job.id)).toBe(false)
 })
 
 test('a scheduled job that fails mentions its requester below a new message, and its retry waits for no time', async () => {

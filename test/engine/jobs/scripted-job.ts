@@ -2,7 +2,7 @@
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
 import type { Outcome, RunContext, Worker, WorkerStrings } from '../../../src/core/worker.ts'
-import type { Runs } from '../../../src/engine/jobs/runs.ts'
+import type { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import type { TestRedis } from '../../fixtures/test-redis.ts'
 import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
 import { type Order, toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -59,10 +59,10 @@ export function scriptedJob(testRedis: TestRedis, script: Script, hooks: Partial
       return site.ended(id)
     },
     /** Stores a field as a run that has crashed would have left it. Call this before a worker starts. */
-    async leaveBehind(field: Parameters<Runs['write']>[2], value: unknown): Promise<void> {
+    async leaveBehind(field: Parameters<JobStore['write']>[2], value: unknown): Promise<void> {
       const lock = `${site.prefix}:jobs:${jobId}:lock`
       await site.redis.set(lock, 'crashed', 'EX', 600)
-      await site.runs.write(jobId, 'crashed', field, value)
+      await site.jobStore.write(jobId, 'crashed', field, value)
       await site.redis.del(lock)
     },
     /** Returns the audit entries, oldest first. */

@@ -220,6 +220,6 @@ test('a job fails if its request for a secret expires', async () => {
 
   await redis.del(await until(async () => (await redis.keys(`${prefix}:secret:*`))[0], 'the request'))
 
-  await until(async () => (await jobs.runs.view(id)).endedAt, 'the end of the job')
-  expect(await jobs.runs.view(id)).toMatchObject({ state: 'failed', error: { code: 'no-secret' } })
+  await until(async () => (await jobs.jobStore.status(id)).endedAt, 'the end of the job')
+  expect(await jobs.jobStore.status(id)).toMatchObject({ state: 'failed', error: { code: 'no-secret' } })
 })

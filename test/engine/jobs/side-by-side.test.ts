@@ -60,7 +60,7 @@ describe('a job whose guest is locked', () => {
     await site.queue({ id: 'j-2', payload, requester: 'web:luis', ...schedule })
     await site.waitForCardText('j-2', `waiting for job ${jobId}`)
 
-    expect(await site.runs.read(jobId, 'cancel')).toBe(cancelledBy)
+    expect(await site.jobStore.read(jobId, 'cancel')).toBe(cancelledBy)
   })
 
   test("by a shutdown of several guests stops only its own guest's running task, if it is a forced stop", async () => {
@@ -72,7 +72,7 @@ describe('a job whose guest is locked', () => {
 
     expect(await site.ended(await site.queue({ id: 'j-2', payload: forcedStop }))).toMatchObject({ state: 'ok' })
     expect(site.cluster.writes).toEqual([{ call: 'stopTask', upid: tasks[1]!.upid }])
-    expect(await site.runs.read(jobId, 'cancel')).toBeUndefined()
+    expect(await site.jobStore.read(jobId, 'cancel')).toBeUndefined()
   })
 
   test('by a shutdown that HA carries out runs beside it and stops nothing, if it is a forced stop', async () => {
@@ -82,7 +82,7 @@ describe('a job whose guest is locked', () => {
 
     expect(await site.ended(await site.queue({ id: 'j-2', payload: forcedStop }))).toMatchObject({ state: 'ok' })
     expect(site.cluster.writes).toEqual([])
-    expect(await site.runs.read(jobId, 'cancel')).toBeUndefined()
+    expect(await site.jobStore.read(jobId, 'cancel')).toBeUndefined()
   })
 
   test("runs only if the holder's finished steps let its kind of job in", async () => {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
 import type { ChangeRequest, TaskRequest } from '../../../src/core/step-runner.ts'
-import type { JournalEntry } from '../../../src/engine/jobs/runs.ts'
+import type { JournalEntry } from '../../../src/engine/jobs/job-store.ts'
 import { readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors/errors.ts'
 import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
@@ -124,7 +124,7 @@ describe('before a request is sent', () => {
     async function noteStored(): Promise<void> {
       const step = stored.length === 0 ? 'act' : 'undo'
       stored.push([
-        await site.runs.read(jobId, `intent:${step}`),
+        await site.jobStore.read(jobId, `intent:${step}`),
         (await site.readAudit()).at(-1),
         site.acted.has(jobId),
       ])
@@ -145,7 +145,7 @@ describe('before a request is sent', () => {
     const audit = await site.readAudit()
     expect(audit.map(({ kind }) => kind)).toEqual(['started', 'effect', 'upid', 'effect', 'ended'])
     expect(audit[2]).toMatchObject({ upids: [upid], effect: task })
-    expect(await site.runs.ownerOf('main', upid)).toBe(jobId)
+    expect(await site.jobStore.ownerOf('main', upid)).toBe(jobId)
   })
 })
 
@@ -221,7 +221,7 @@ describe('a retried job', () => {
     await site.run({ run: 1 })
 
     expect(site.cluster.sent('guestPower')).toBe(1)
-    expect(new Set(await site.runs.upids(jobId)).size).toBe(2)
+    expect(new Set(await site.jobStore.upids(jobId)).size).toBe(2)
   })
 })
 
@@ -240,9 +240,9 @@ describe('the lease of a job', () => {
       }
       await step.change('act', change(send, { isDone }))
     })
-    vi.spyOn(site.runs, 'write').mockResolvedValueOnce((leaseMs * percent) / 100)
+    vi.spyOn(site.jobStore, 'write').mockResolvedValueOnce((leaseMs * percent) / 100)
 
-    await site.run({}, { ports: { runs: site.runs, takeoverMs: leaseMs } })
+    await site.run({}, { ports: { jobStore: site.jobStore, takeoverMs: leaseMs } })
 
     const kinds = (await site.readAudit()).map(({ kind }) => kind)
     expect(kinds.filter((kind) => kind === 'effect' || kind === 'unsent')).toEqual(expected)
@@ -284,7 +284,7 @@ describe('the lease of a job', () => {
     const site = scriptedJob(testRedis, ({ step }) => step.change('act', change(readSlowly)))
 
     expect(await site.run({}, { ports: { takeoverMs: leaseMs } })).toMatchObject({ state: 'ok' })
-    expect(await site.runs.read(jobId, 'intent:act')).toMatchObject({ sentAt: site.clock.ms })
+    expect(await site.jobStore.read(jobId, 'intent:act')).toMatchObject({ sentAt: site.clock.ms })
   })
 })
 

@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
+import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
-import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { findFormat4Records } from '../../../src/engine/store/format-4/migrate.ts'
@@ -69,9 +69,9 @@ test.each(fixtures)('%s opens whole and has one form of each card', async (fixtu
 
   // Today's workers understand each job, and today's commands the line of each pending order.
   const catalogue = await loadCatalogue()
-  const runs = new Runs(redis, prefix, recordCrypto)
+  const jobStore = new JobStore(redis, prefix, recordCrypto)
   for (const id of listIds(before, 'run')) {
-    const { record, hasEnded } = await runs.open(id)
+    const { record, hasEnded } = await jobStore.open(id)
     expect(record, id).toBeDefined()
     if (!hasEnded) catalogue.worker(record!.worker)!.payload.parse(record!.payload)
   }

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import type { OrderedJob, PendingOrder } from '../../../src/core/order.ts'
+import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
-import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { RedisConversations } from '../../../src/engine/messaging/conversations.ts'
@@ -138,8 +138,8 @@ test('buttons, hints, blocks and later offers get parallel: for limit:, and a bu
 
 test("a job's fields, newer plan, results and error are converted, and its hash and payload stay", async () => {
   const { recordCrypto } = store
-  const runs = new Runs(redis, prefix, recordCrypto)
-  const old = (await runs.scheduled())[0]!
+  const jobStore = new JobStore(redis, prefix, recordCrypto)
+  const old = (await jobStore.scheduled())[0]!
   const shownField = { name: 'Node', value: 'pve1' }
   const shows = [shownField, { name: 'VMID', value: '7', isForPrograms: true }]
   const table = { columns: ['A', 'B'], rows: [['a', 'b']], leadingColumns: [1] }
@@ -152,16 +152,16 @@ test("a job's fields, newer plan, results and error are converted, and its hash 
   })
   await openStore(store)
 
-  expect(await runs.record(old.id)).toEqual<OrderedJob>({
+  expect(await jobStore.record(old.id)).toEqual<OrderedJob>({
     ...old,
     line: 'vm start tag:night parallel:1 at:"in 3 minutes"',
     values: { ...old.values, limit: undefined as never, parallel: '1' },
     shows: [shownField],
   })
-  expect(await runs.read(old.id, 'step:1/list')).toEqual({
+  expect(await jobStore.read(old.id, 'step:1/list')).toEqual({
     result: { fields: [shownField], table: { columns: ['B', 'A'], rows: [['b', 'a']] } },
   })
-  expect((await runs.view(old.id)).error).toEqual({
+  expect((await jobStore.status(old.id)).error).toEqual({
     code: 'decide-again',
     values: { line: 'vm stop tag:lab parallel:2' },
   })

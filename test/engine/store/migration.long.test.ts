@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
-import { Runs } from '../../../src/engine/jobs/runs.ts'
+import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { restoreBackup } from '../../../src/engine/store/backup.ts'
 import { readDataFiles } from '../../../src/engine/store/data-files.ts'
@@ -174,7 +174,7 @@ test('unsigned data grants nothing: no command on a button, no job, no approval'
   await redis.hset(pendingKey!, 'sealed', approval)
   await openStore(store)
   expect((await plantedCard())?.message.actions).toEqual([{ id: 'retry', label: 'Retry' }])
-  expect(await new Runs(redis, prefix, store.recordCrypto).record('j-planted')).toBeUndefined()
+  expect(await new JobStore(redis, prefix, store.recordCrypto).record('j-planted')).toBeUndefined()
   expect(await redis.hget(pendingKey!, 'sealed')).toBe(approval)
 })
 

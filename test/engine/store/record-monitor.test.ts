@@ -134,14 +134,14 @@ test('a card may ask a second question, but that question may not disappear', as
 })
 
 test('a job that is removed from the queue is reported, unless a person has cancelled it', async () => {
-  const { order, jobService, runs, redis, prefix } = toyInstallation(testRedis, {
+  const { order, jobService, jobStore, redis, prefix } = toyInstallation(testRedis, {
     workers: { start: startGuestWorker({}) },
   })
   const cancelled = await order({ worker: 'start', payload: { vmid: 100 } })
   const removed = await order({ worker: 'start', payload: { vmid: 101 } })
   await jobService.cancel(cancelled, 'web:ana')
   await redis.lrem(`${prefix}:jobs:wait`, 0, removed)
-  expect(await runs.monitor.check()).toEqual([{ kind: 'queue-entry', id: removed, problem: 'missing' }])
+  expect(await jobStore.monitor.check()).toEqual([{ kind: 'queue-entry', id: removed, problem: 'missing' }])
 })
 
 describe('the monitor', () => {

@@ -278,7 +278,7 @@ describe('the job of a drill', () => {
     expect(harness.enqueued).toMatchObject([{ worker: 'drill', node: 'pve2', payload, drilled }])
     // No other drill may take a second node down, and a cancel must not leave this one off.
     expect(drillWorker.locks(payload as never)).toEqual(['ha', 'cluster'])
-    expect(drillWorker.onCancel).toBe('restore')
+    expect(drillWorker.onCancel).toBe('undo')
   })
 
   const openIncident: Change = ({ site }) => site.harness.incidents.begin('i-1', { kind: 'node.lost' })

@@ -281,7 +281,7 @@ export class SteppedDrill {
     }
     return {
       payload,
-      job: { ...job, mayHaveActed: this.#attempt > 1 },
+      job: { ...job, mayHaveSentWrite: this.#attempt > 1 },
       proxmox: harness.proxmox,
       power: harness.power,
       work: harness.jobs,

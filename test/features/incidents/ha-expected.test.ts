@@ -4,15 +4,15 @@ import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.t
 import type { Expectation, ExpectedChange } from '../../../src/core/expected.ts'
 import { membershipChanges } from '../../../src/core/expected.ts'
 import {
+  type ExpectedProblem,
   expectNodeLoss,
-  type PendingProblem,
   separateExpected,
 } from '../../../src/features/incidents/separate-expected.ts'
 import { severityOf } from '../../../src/features/watch/severity.ts'
 
 /** A job on a cluster, and what becomes of events while it runs. Times are seconds. */
 class RunningJob {
-  pending: readonly PendingProblem[] = []
+  expectedProblems: readonly ExpectedProblem[] = []
   readonly #job: Expectation
 
   constructor(changes: readonly ExpectedChange[], until = 100) {
@@ -32,9 +32,13 @@ class RunningJob {
     const event = (kind: EventKind): ClusterEvent => {
       return { kind, cluster: 'main', key: kind, severity: severityOf({ kind }), at: '', seenAt: now, ...more }
     }
-    const known = { pending: this.pending, problems: problems.map((key) => ({ key, kind: '', at: '' })), now }
-    const { expected, unexpected, pending } = separateExpected(kind ? [event(kind)] : [], [this.#job], known)
-    this.pending = pending
+    const known = {
+      expectedProblems: this.expectedProblems,
+      problems: problems.map((key) => ({ key, kind: '', at: '' })),
+      now,
+    }
+    const { expected, unexpected, expectedProblems } = separateExpected(kind ? [event(kind)] : [], [this.#job], known)
+    this.expectedProblems = expectedProblems
     return {
       job: expected.map((one) => one.event.kind),
       incidents: unexpected.map((one) => [one.kind, one.beyond?.why].filter(Boolean).join(' ')),
@@ -123,7 +127,11 @@ test('two drills of the same node in a row: an event belongs to the one that run
     from: 'pve1',
     seenAt: 150_000,
   }
-  const { expected } = separateExpected([recovered], [ended, running], { pending: [], problems: [], now: 150_000 })
+  const { expected } = separateExpected([recovered], [ended, running], {
+    expectedProblems: [],
+    problems: [],
+    now: 150_000,
+  })
   expect(expected.map((one) => one.of.job)).toEqual(['j-2'])
 })
 
@@ -186,6 +194,6 @@ test('the end of an expected problem belongs to its job, even if the job did not
 test('an expected problem becomes an incident at once if its job no longer exists', () => {
   const job = new RunningJob(expectNodeLoss(loss()))
   job.at(10, 'node.lost', { node: 'pve1' })
-  const { unexpected } = separateExpected([], [], { pending: job.pending, problems: [], now: 11_000 })
+  const { unexpected } = separateExpected([], [], { expectedProblems: job.expectedProblems, problems: [], now: 11_000 })
   expect(unexpected).toMatchObject([{ kind: 'node.lost', beyond: { job: 'j-1', why: 'late' } }])
 })

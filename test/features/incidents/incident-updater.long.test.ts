@@ -461,7 +461,7 @@ describe('the events of a running job', () => {
     installation.now += 1
     await updater.refresh()
     expect(await listOpen()).toEqual(['node pve1', 'node pve2'])
-    expect(await incidents.listPending('main')).toEqual([])
+    expect(await incidents.listExpectedProblems('main')).toEqual([])
     expect(listShown()).toEqual(['reboot node.lost pve1'])
     const [late] = await incidents.list({ limit: 1 })
     expect(late).toMatchObject({ learntAt: '2026-01-01T00:12:00.000Z', openedAt: '2026-01-01T00:00:00.000Z' })

@@ -267,7 +267,7 @@ export class OutageLab {
   /** Builds the real poller, incident updater and monitor on top of in-memory stores. */
   #createWorker() {
     const store = {
-      readPosition: async () => ({ cursor: this.#cursor, raw: '', pending: [] }),
+      readPosition: async () => ({ cursor: this.#cursor, raw: '', expectedProblems: [] }),
       recent: async () => [...this.#incidents.values()],
       getAll: async (ids: readonly string[]) => ids.flatMap((id) => this.#incidents.get(id) ?? []),
       commit: async (_: string, changes: readonly { after: Incident }[], read?: CommittedEvents) => {

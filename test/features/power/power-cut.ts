@@ -140,7 +140,7 @@ export class PowerCut {
    */
   async #listIncidents(): Promise<string[]> {
     const store = new IncidentStore(this.#redis, this.#prefix, this.#installation.recordCrypto)
-    const isNothingPending = async () => (await store.readPosition('main')).pending.length === 0
+    const isNothingPending = async () => (await store.readPosition('main')).expectedProblems.length === 0
     await until(isNothingPending, 'the end of all expected problems', 90_000)
 
     const readIncidents = async () => (await store.changed(0, 100)).incidents

@@ -65,7 +65,7 @@ test('a node that is off degrades data until it is back, which a shutdown has an
   const until = events[0]!.seenAt + 60_000
   const shown = { card: 'c', target: 'web:ops', thread: 'c', language: 'en' } as const
   const job = { job: 'j', cluster: 'main', changes, shown, from: 0, until, overBy: until, succeeded: true } as const
-  const { unexpected } = separateExpected(events, [job], { pending: [], problems: [], now: lab.now() })
+  const { unexpected } = separateExpected(events, [job], { expectedProblems: [], problems: [], now: lab.now() })
   expect(unexpected.filter(({ kind }) => kind.startsWith('ceph.'))).toEqual([])
 })
 

@@ -12,7 +12,7 @@ import { startIncidentUpdaters } from '../../../src/app/features/incidents/updat
 import { startOncall } from '../../../src/app/features/oncall/oncall.ts'
 import { startWatchers } from '../../../src/app/features/watch/watch.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
-import { isProgress } from '../../../src/engine/jobs/runs.ts'
+import { isProgress } from '../../../src/engine/jobs/job-store.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { PowerCut } from '../../features/power/power-cut.ts'

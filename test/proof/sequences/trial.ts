@@ -23,8 +23,8 @@ import { answerCardKey, orderCardKey } from '../../../src/core/cards/card-keys.t
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
+import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
-import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
@@ -220,7 +220,7 @@ export class Trial {
     const proxmox = openProxmox(this.#site.installation)
     this.#closers.push(() => proxmox.close())
     const { recordCrypto } = this.#site.installation
-    const runs = new Runs(this.#redis, prefix, recordCrypto)
+    const jobStore = new JobStore(this.#redis, prefix, recordCrypto)
     const expectations = new Expectations({ redis: this.#redis, prefix, recordCrypto, now: Date.now })
     const append = this.#events.append.bind(this.#events)
     this.#events.append = (lease, stored, state, events) =>
@@ -231,7 +231,7 @@ export class Trial {
         events.map((event) => this.#withRealBeginning(event)),
       )
     this.#watcher = createWatcher({
-      work: new StoredWork(runs, await loadCatalogue(), expectations),
+      work: new StoredWork(jobStore, await loadCatalogue(), expectations),
       cluster: 'main',
       log: this.#events,
       proxmox,

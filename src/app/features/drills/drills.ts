@@ -42,7 +42,7 @@ export function openDrills(
   runtime: Runtime,
   { labControl, lab = false }: { labControl?: string | undefined; lab?: boolean },
 ): DrillServices {
-  const { config, log, outbox, queueRedis, runs, recordCrypto } = runtime
+  const { config, log, outbox, queueRedis, jobStore, recordCrypto } = runtime
   const { tz } = config.oncall
   const { incidents, posts } = openIncidents(runtime, lab)
   const eventLogs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
@@ -83,8 +83,8 @@ export function openDrills(
     restoreWithoutRedis(about, restore) {
       const job = wholeJobId(about.drill)
       const readJobState = async () => {
-        if (!(await runs.record(job))) return 'lost'
-        return (await runs.view(job)).endedAt === undefined ? 'running' : 'ended'
+        if (!(await jobStore.record(job))) return 'lost'
+        return (await jobStore.status(job)).endedAt === undefined ? 'running' : 'ended'
       }
       void restoreWhileRedisFails({ redis: queueRedis, log, about, readJobState, restore })
     },
@@ -100,7 +100,7 @@ export function openDrills(
     // Announces the start or end of a drill in the job's thread and in the cluster's other channels.
     async postEvent({ kind, node, drill, at }) {
       // `drill` may be the ID of one part of a job, such as `j-1.002`, and `at` is in seconds.
-      const record = await runs.record(wholeJobId(drill))
+      const record = await jobStore.record(wholeJobId(drill))
       if (!record) throw new Error(`${drill} is not a job of this installation`)
 
       const { cluster, card, target, thread = card, language } = record

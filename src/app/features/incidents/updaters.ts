@@ -88,7 +88,7 @@ export function createIncidentUpdater(
       if (isImplied(event)) return
 
       const context = createRenderContext(strings, access, { ...place, tz: config.oncall.tz })
-      const message = expectedEventCard(await omitDowntimeInDrill(event, () => runtime.runs.record(job)), context)
+      const message = expectedEventCard(await omitDowntimeInDrill(event, () => runtime.jobStore.record(job)), context)
       const step = findStep(event)
       // The start and end of a step, such as fencing a node, share a topic, and users only see a topic's last reply.
       const reply: Reply = { ...message, job }
@@ -97,7 +97,7 @@ export function createIncidentUpdater(
       // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
       const stage = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
-      const record = await runtime.runs.record(job)
+      const record = await runtime.jobStore.record(job)
       const audience = record ? audienceOf(record) : { cluster }
       // On Slack and Discord, `routeReply` makes the replies of one topic share a message.
       await outbox.put(routeReply({ ...place, key, stage, audience, message: reply }))

@@ -51,7 +51,7 @@ function openMonitor(
   runtime: Runtime,
   { cluster, store, enqueue, lab }: Options & { cluster: string; store: UpsStore },
 ) {
-  const { config, audit, outbox, runs, locks, recordCrypto } = runtime
+  const { config, audit, outbox, jobStore, locks, recordCrypto } = runtime
   const hash = (value: unknown) => recordCrypto.name(value)
   const posts = openIncidents(runtime, lab).posts(cluster)
   const events = openEventLog(runtime, cluster)
@@ -73,7 +73,7 @@ function openMonitor(
     jobs: new RuleJobs({
       cluster,
       findPlace: findJobChannel,
-      runs,
+      jobStore,
       locks,
       enqueue,
       outbox,

@@ -44,19 +44,19 @@ const safetyGap = 100
 /** Proxmox's default for the end of the `next-id` range, which is exclusive. */
 const defaultVmidLimit = 1_000_000
 
-type ClaimedVmid = Omit<ChosenGuest, 'node'>
+type ReservedVmid = Omit<ChosenGuest, 'node'>
 
-type Context = Pick<WithSteps<never, { vmid?: number | undefined }>, 'payload' | 'proxmox' | 'job' | 'claim'>
+type Context = Pick<WithSteps<never, { vmid?: number | undefined }>, 'payload' | 'proxmox' | 'job' | 'reserve'>
 
 /**
- * Claims the VMID that the user specified, or else a free one without backups.
+ * Reserves the VMID that the user specified, or else a free one without backups.
  * @param attempt counts from 1, and goes up each time that another client has taken the chosen VMID first
  * @throws UserError `vmid-taken` if the specified VMID belongs to an existing guest or another job, or `no-safe-vmid`
  */
-export async function claimVmid({ payload, proxmox, job, claim }: Context, attempt: number): Promise<ClaimedVmid> {
+export async function reserveVmid({ payload, proxmox, job, reserve }: Context, attempt: number): Promise<ReservedVmid> {
   if (payload.vmid !== undefined) {
     await refuseTakenVmid(proxmox, payload.vmid)
-    if (await claim(`vmid:${payload.vmid}`)) return { vmid: payload.vmid }
+    if (await reserve(`vmid:${payload.vmid}`)) return { vmid: payload.vmid }
     throw new UserError('vmid-taken', { vmid: payload.vmid })
   }
 
@@ -76,9 +76,9 @@ export async function claimVmid({ payload, proxmox, job, claim }: Context, attem
   }
 
   for (const vmid of listCandidates(used, gap, range)) {
-    // Proxmox reports a VMID as free until its guest exists, so only the claim stops two concurrent jobs from picking
-    // it.
-    if (!(await claim(`vmid:${vmid}`))) continue
+    // Proxmox reports a VMID as free until its guest exists, so only our reservation stops two concurrent jobs from
+    // picking it.
+    if (!(await reserve(`vmid:${vmid}`))) continue
     // We only know that the lowest VMID is free. A higher one may belong to a guest that our token can't see.
     const isFree = vmid === lowestFree || (await proxmox.nextId(vmid)).free
     if (isFree) return unread.length > 0 ? { vmid, unread } : { vmid }
@@ -149,7 +149,7 @@ function computeJitter(jobId: string, attempt: number): number {
 }
 
 /** Returns the card's fields for a new guest's VMID, with the backup storages that weren't read when it was chosen. */
-export function describeVmid({ vmid, unread }: ClaimedVmid, language: Language): Field[] {
+export function describeVmid({ vmid, unread }: ReservedVmid, language: Language): Field[] {
   const fields: Field[] = [{ name: 'VMID', value: String(vmid) }]
   const { name, chosen } = texts[language]
   if (unread) fields.push({ name, value: [...unread, chosen].join('\n'), tone: 'warning' })

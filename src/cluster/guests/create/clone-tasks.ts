@@ -38,8 +38,8 @@ export class CloneTasks {
 
   /** Looks for a clone that this job started before Redis lost the job's steps, and with them the chosen VMID. */
   async findStartedClone(): Promise<ChosenGuest | undefined> {
-    const { payload, job, claim } = this.#context
-    if (!job.mayHaveActed) return undefined
+    const { payload, job, reserve } = this.#context
+    if (!job.mayHaveSentWrite) return undefined
 
     for (const { upid, endtime } of await this.#list()) {
       const running = endtime === undefined
@@ -48,7 +48,7 @@ export class CloneTasks {
       if (vmid === undefined || !isWantedVmid) continue
 
       // A clone in progress has no description yet, so treat it as ours unless another job has reserved its VMID.
-      const isOurs = (await this.#hasOurJobId(vmid)) || (running && (await claim(`vmid:${vmid}`)))
+      const isOurs = (await this.#hasOurJobId(vmid)) || (running && (await reserve(`vmid:${vmid}`)))
       if (isOurs) return { vmid, node: payload.node }
     }
     return undefined

@@ -1,7 +1,7 @@
 /**
  * Creates or restores a guest exactly once. Used by the workers for `vm create`, `ct create` and `backup restore`.
  *
- * 1. The `choose` step picks a VMID (see choose-vmid.ts). Proxmox can't reserve one, so our jobs claim it in Redis.
+ * 1. The `choose` step picks a VMID (see choose-vmid.ts). Proxmox can't reserve one, so our jobs do so in Redis.
  * 2. The `create` step starts the Proxmox task, waits for it, and checks that the resulting guest belongs to this job.
  * 3. If another client, such as the web interface, took the VMID first, both steps repeat with another VMID.
  *
@@ -16,7 +16,7 @@ import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
-import { claimVmid, describeVmid, refuseTakenVmid } from './choose-vmid.ts'
+import { describeVmid, refuseTakenVmid, reserveVmid } from './choose-vmid.ts'
 import { findCreatedGuest, jobMarker, mayBeOwnTask, type NewGuestPayload, requireOwnGuest } from './own-guest.ts'
 
 type ChooseContext = WithSteps<'choose', NewGuestPayload>
@@ -119,7 +119,7 @@ export async function createWithFreeVmid(context: ChooseContext, maker: GuestMak
  */
 function findLatestAttempt({ job, step }: ChooseContext): number {
   let attempt = 1
-  while (job.mayHaveActed && step.hasFinished('choose', attempt + 1)) attempt++
+  while (job.mayHaveSentWrite && step.hasFinished('choose', attempt + 1)) attempt++
   return attempt
 }
 
@@ -127,8 +127,8 @@ async function chooseVmid(context: ChooseContext, maker: GuestMaker, attempt: nu
   const started = await maker.findStarted()
   if (started) return started
 
-  const claimed = await claimVmid(context, attempt)
-  return { ...claimed, node: context.payload.node }
+  const reserved = await reserveVmid(context, attempt)
+  return { ...reserved, node: context.payload.node }
 }
 
 /**

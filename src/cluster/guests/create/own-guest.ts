@@ -10,7 +10,7 @@
 import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { findEarlierGuest } from '../../../core/work/chosen-guest.ts'
-import { firstJobOf } from '../../../engine/jobs/runs.ts'
+import { firstJobOf } from '../../../engine/jobs/job-store.ts'
 import type { TaskFilter } from '../../../proxmox/calls/task.ts'
 import { isMissingGuestConfig } from '../../../proxmox/errors/faults.ts'
 import type { GuestConfig, GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
@@ -68,7 +68,7 @@ export async function mayBeOwnTask({ proxmox, job }: Context, guest: GuestRef, t
  * Finds the guest with this job's marker, or else one that Quorum's API token is still creating in a `taskType` task.
  */
 export async function findCreatedGuest(context: WithSteps<never, NewGuestPayload>, taskType: string) {
-  const { payload, proxmox, job, claim } = context
+  const { payload, proxmox, job, reserve } = context
   const candidates = await readCandidates(context)
   const marked = candidates.find(({ config }) => hasMarker(config, job.id))
   if (marked) return { vmid: marked.vmid, node: marked.node }
@@ -79,7 +79,7 @@ export async function findCreatedGuest(context: WithSteps<never, NewGuestPayload
     if (!isUnfinished || !isWantedVmid) continue
     const tasks = await listOwnTasks(proxmox, node, { vmid, typefilter: taskType, source: 'active' })
     // Try to reserve the VMID. If another job has already reserved it, the task belongs to that job.
-    if (tasks.length > 0 && (await claim(`vmid:${vmid}`))) return { vmid, node }
+    if (tasks.length > 0 && (await reserve(`vmid:${vmid}`))) return { vmid, node }
   }
   return undefined
 }
@@ -119,7 +119,7 @@ async function findGuestOfEarlierRun(context: Context): Promise<GuestRef | null>
 /** Returns the guests on any node that have the requested name or no name yet, along with their configurations. */
 async function readCandidates({ payload, proxmox, job }: Context) {
   // Save the requests on a normal first run, when the job can't have created a guest yet.
-  if (!job.mayHaveActed) return []
+  if (!job.mayHaveSentWrite) return []
   const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
   const found = await requestEach(guests, async (guest) => ({ ...guest, config: await readConfig(proxmox, guest) }))
   // Check the name again: someone else's clone of our guest inherits the marker and is listed without a name at first.

@@ -7,7 +7,7 @@
  */
 import { LostJob } from '../../../core/errors.ts'
 import type { Order } from '../../../core/order.ts'
-import type { Runs } from '../../../engine/jobs/runs.ts'
+import type { JobStore } from '../../../engine/jobs/job-store.ts'
 import type { RemoteStore } from '../../../engine/messaging/remote-answers.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Expiry } from './expiry.ts'
@@ -32,11 +32,11 @@ export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime
 
 /** The reminders in Redis. Entries are signed, and any with an invalid signature are ignored. */
 export class ExpiryStore {
-  readonly #runs: Runs
+  readonly #jobStore: JobStore
   readonly #hash: SealedHash<ScheduledExpiry>
 
-  constructor({ redis, recordCrypto, runs, prefix }: Omit<RemoteStore, 'now'> & { runs: Runs }) {
-    this.#runs = runs
+  constructor({ redis, recordCrypto, jobStore, prefix }: Omit<RemoteStore, 'now'> & { jobStore: JobStore }) {
+    this.#jobStore = jobStore
     this.#hash = new SealedHash({ redis, recordCrypto, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
   }
 
@@ -46,7 +46,7 @@ export class ExpiryStore {
    * @throws LostJob if Redis no longer has the job
    */
   async add(job: string, expiry: Expiry): Promise<void> {
-    const record = await this.#runs.record(job)
+    const record = await this.#jobStore.record(job)
     if (!record) throw new LostJob(`job ${job} is no longer stored`)
 
     const { card, cluster, requester, target, language, tz, values } = record

@@ -94,8 +94,9 @@ export async function installAsRoot(context: InstallContext, installation: Packa
       aptTimeoutMs = otherAptTimeoutMs
     }
     await context.step.run('install', noteFirstVisit, iterations.firstVisit)
-    // `mayHaveActed` means that an earlier attempt of this job may have changed something, so apt may still be running.
-    if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptTimeoutMs)
+    // `mayHaveSentWrite` means that an earlier attempt of this job may have changed something, so apt may still be
+    // running.
+    if (context.job.mayHaveSentWrite) await requireAptFinished(context, installation, aptTimeoutMs)
 
     // `step.change` skips `send` if `isDone` already finds the packages installed.
     const send = (): Promise<void> => runProgram(context, installation)

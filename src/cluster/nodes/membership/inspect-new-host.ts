@@ -121,8 +121,8 @@ async function refuseMember(
 ): Promise<never> {
   const values = { address: formatAddress(endpoint), node: member.name, cluster }
   const membership = await readMembership(proxmox, member.name, { signal })
-  // `withMetGoal` marks the error as meaning that what the user wanted is already the case.
-  if (membership?.online !== false) throw new UserError('join-already-member', values).withMetGoal()
+  // `withAlreadyDone` marks the error as meaning that what the user wanted is already the case.
+  if (membership?.online !== false) throw new UserError('join-already-member', values).withAlreadyDone()
 
   const refusal = new UserError('join-offline-member', values)
   // For an offline Ceph node, this returns an error with the steps for rejoining after a reinstall.

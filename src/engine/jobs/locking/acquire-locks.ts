@@ -8,15 +8,15 @@
 import type { OwnWork } from '../../../core/work/own-work.ts'
 import type { Catalogue } from '../../../syntax/catalogue.ts'
 import type { JobService } from '../job-service.ts'
+import { type JobRecord, type JobStore, lockRankOf } from '../job-store.ts'
 import type { Locks } from '../locks.ts'
 import { judgeHolder } from '../overrule.ts'
-import { type JobRecord, lockRankOf, type Runs } from '../runs.ts'
 
 export interface LockDependencies {
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
-  runs: Runs
+  jobStore: JobStore
   work?: OwnWork
 }
 
@@ -43,7 +43,7 @@ export async function acquireLocks(
     if (holder === undefined || (await mayRunBeside(holder, record, dependencies))) continue
 
     // The holder is shown to users, but locks aren't signed. So report `?` unless it is the ID of a real job.
-    return { lock, holder: (await dependencies.runs.record(holder)) ? holder : '?' }
+    return { lock, holder: (await dependencies.jobStore.record(holder)) ? holder : '?' }
   }
   return undefined
 }
@@ -91,6 +91,6 @@ async function acquireLock(
  * Returns whether a job has finished or left the queue. Such a job can still hold locks if it was removed or its
  * process crashed right after it finished, and it must not block others.
  */
-async function hasEnded(id: string, { jobs, runs }: LockDependencies): Promise<boolean> {
-  return (await runs.view(id)).endedAt !== undefined || !(await jobs.isQueued(id))
+async function hasEnded(id: string, { jobs, jobStore }: LockDependencies): Promise<boolean> {
+  return (await jobStore.status(id)).endedAt !== undefined || !(await jobs.isQueued(id))
 }

@@ -15,8 +15,8 @@ import { describeLaterWork, listHeldSubjects } from '../../../core/work/held-gue
 import { mustWait } from '../../../core/work/must-wait.ts'
 import type { OwnJob, OwnOrder } from '../../../core/work/own-work.ts'
 import { listJobSubjects, reservesNodes, withoutWildcards } from '../../../core/work/subjects.ts'
+import { type JobRecord, readyAtOf } from '../job-store.ts'
 import { listJobLocks } from '../locks.ts'
-import { type JobRecord, readyAtOf } from '../runs.ts'
 import type { Blocker, LockDependencies } from './acquire-locks.ts'
 
 /**

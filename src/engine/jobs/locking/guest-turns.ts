@@ -134,7 +134,7 @@ export class GuestTurns {
       waiting: unfinished.slice(this.#atOnce).flat(),
       failed: this.#failed,
     }
-    await ports.runs.write(record.id, token, 'guests', progress)
+    await ports.jobStore.write(record.id, token, 'guests', progress)
     return progress
   }
 }

@@ -5,7 +5,7 @@
  * being planned again. After that, guest-turns.ts releases them and reacquires each one when it is that guest's turn.
  */
 
-import type { JobRecord, StoredRun } from '../runs.ts'
+import type { JobRecord, StoredJob } from '../job-store.ts'
 import { acquireLocks, type Blocker, type LockDependencies } from './acquire-locks.ts'
 import { findEarlierJob } from './earlier-job.ts'
 
@@ -18,12 +18,12 @@ export class RunLocks {
   readonly #record: JobRecord
   readonly #dependencies: LockDependencies
 
-  constructor(record: JobRecord, stored: StoredRun, dependencies: LockDependencies) {
+  constructor(record: JobRecord, stored: StoredJob, dependencies: LockDependencies) {
     this.#record = record
     this.#dependencies = dependencies
     // Leave out the guest locks when resuming a job that locks its guests one at a time. It isn't planned again after a
     // crash, and other jobs may be working on some of its guests by now.
-    const locksEachGuest = stored.hasBegun && stored.read('guests') !== undefined
+    const locksEachGuest = stored.hasStoredProgress && stored.read('guests') !== undefined
     const allLocks = dependencies.jobs.lockNames(record)
     this.needed = new Set(locksEachGuest ? allLocks.filter((lock) => !isGuestLock(lock)) : allLocks)
   }
@@ -32,7 +32,7 @@ export class RunLocks {
    * Makes one attempt to acquire all the locks that the job needs. Returns the job that blocks it, or `undefined` if it
    * may run.
    */
-  async acquireAll({ hasBegun }: { hasBegun: boolean }): Promise<Blocker | undefined> {
+  async acquireAll({ isResumed }: { isResumed: boolean }): Promise<Blocker | undefined> {
     const { jobs } = this.#dependencies
     const lockHolder = await acquireLocks(this.needed, this.#record, this.#dependencies)
     if (lockHolder) {
@@ -41,7 +41,7 @@ export class RunLocks {
     }
 
     // Let a colleague's earlier job on the same node or guest go first, unless this job has already begun its work.
-    const earlierJob = hasBegun ? undefined : await findEarlierJob(this.#record, this.#dependencies)
+    const earlierJob = isResumed ? undefined : await findEarlierJob(this.#record, this.#dependencies)
     // Release our locks while we wait. The earlier job may need one of them, which would be a deadlock.
     if (earlierJob) await jobs.releaseLocks(this.#record)
     return earlierJob
@@ -58,7 +58,7 @@ export class RunLocks {
     if (!needsGuests || isGuestLock(lock)) return false
 
     // `guestProgress` is set if the holder is working through a list of guests, as a drain does.
-    const { guestProgress } = await this.#dependencies.runs.summary(holder)
+    const { guestProgress } = await this.#dependencies.jobStore.summary(holder)
     return guestProgress !== undefined
   }
 

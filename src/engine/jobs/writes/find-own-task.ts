@@ -3,7 +3,7 @@
  *
  * In those cases the job doesn't have the task's ID (UPID), so we search the node's task list. A task belongs to the
  * job if it started after the job was ordered, was started by the same user and token, has the expected type and target
- * (such as a VMID), and hasn't been claimed by another job or step.
+ * (such as a VMID), and hasn't been reserved by another job or step.
  *
  * Task times use the clock of their node, and clocks differ, so we first convert the time of the order to that node's
  * clock.
@@ -20,8 +20,8 @@ const clockSlackSeconds = 2
 export const hostSlackSeconds = 30
 
 /**
- * Finds and claims the task that an earlier run of this job started for `request`. Returns its UPID, or `undefined` if
- * there is none.
+ * Finds and reserves the task that an earlier run of this job started for `request`. Returns its UPID, or `undefined`
+ * if there is none.
  *
  * The search starts from the time of the order, which is part of the signed job. So it also works if Redis has lost the
  * journal entry.
@@ -35,7 +35,7 @@ export async function findOwnTask(request: TaskRequest, options: RunOptions): Pr
   if (tasks.length === 0) return undefined
 
   // The job's known tasks belong to other steps, or to earlier iterations of this step.
-  const knownUpids = await ports.runs.upids(record.id)
+  const knownUpids = await ports.jobStore.upids(record.id)
   const { user, tokenid } = client.identity
 
   for (const task of tasks) {
@@ -46,8 +46,8 @@ export async function findOwnTask(request: TaskRequest, options: RunOptions): Pr
     const candidate = { upid: task.upid, id: task.id, running: task.endtime === undefined }
     if (request.isOurs && !(await request.isOurs(candidate))) continue
 
-    const isClaimed = await ports.runs.claimTask(record.cluster, task.upid, record.id)
-    if (isClaimed) return task.upid
+    const isReserved = await ports.jobStore.reserveTask(record.cluster, task.upid, record.id)
+    if (isReserved) return task.upid
   }
   return undefined
 }

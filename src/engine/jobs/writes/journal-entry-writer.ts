@@ -2,9 +2,10 @@
  * Stores the journal entry of one request: as `sent` before the request goes out, and again if it fails. A request that
  * succeeds keeps its `sent` entry, and its step stores the result next to it (see ../journal.ts).
  */
+
+import type { JournalEntry } from '../job-store.ts'
 import { mayHaveChanged } from '../journal.ts'
 import type { RunScope } from '../run-options.ts'
-import type { JournalEntry } from '../runs.ts'
 
 const toField = (step: string): `intent:${string}` => `intent:${step}`
 
@@ -55,6 +56,6 @@ export class JournalEntryWriter {
       subject: this.#subject,
       mayBePartlyDone,
     }
-    return ports.runs.write(record.id, token, toField(this.#step), entry)
+    return ports.jobStore.write(record.id, token, toField(this.#step), entry)
   }
 }

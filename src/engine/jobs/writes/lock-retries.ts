@@ -12,9 +12,9 @@ import { bestEffort } from '../../../core/observed.ts'
 import { pause } from '../../../core/pause.ts'
 import type { TaskEnd } from '../../../core/step-runner.ts'
 import { isRepeatableCall, isRepeatableTask } from '../../../proxmox/lock-timeouts.ts'
+import { isUrgent, type JournalEntry } from '../job-store.ts'
 import { findLatestAttempt, mayHaveChanged, toAttemptId } from '../journal.ts'
 import type { RunScope } from '../run-options.ts'
-import { isUrgent, type JournalEntry } from '../runs.ts'
 
 /**
  * The pause before each retry. Proxmox itself waits 10 seconds per attempt, so a job gives up after a little over three
@@ -45,7 +45,7 @@ export class LockRetries {
     } catch (error) {
       if (!this.#mayRetry(attempt) || !(error instanceof UserError) || !isRepeatableCall(error.cause)) throw error
       // The step may have sent several requests. Don't repeat it if one of them may have gone through.
-      if (mayHaveChanged(await ports.runs.read<JournalEntry>(record.id, `intent:${step}`))) throw error
+      if (mayHaveChanged(await ports.jobStore.read<JournalEntry>(record.id, `intent:${step}`))) throw error
 
       return this.#afterPause(attempt, () => this.sendCall(step, send, attempt + 1))
     }

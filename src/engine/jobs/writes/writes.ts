@@ -18,10 +18,11 @@
 import type { AuditEntry } from '../../../core/audit.ts'
 import { Unavailable, UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import { retryNumberOf } from '../../../core/order.ts'
 import type { ChangeRequest, TaskRequest } from '../../../core/step-runner.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
+import type { JournalEntry } from '../job-store.ts'
 import type { RunScope } from '../run-options.ts'
-import type { JournalEntry } from '../runs.ts'
 import { waitFor } from '../wait-for.ts'
 import { findOwnTask, hostSlackSeconds } from './find-own-task.ts'
 import { JournalEntryWriter, readEarlierEntry } from './journal-entry-writer.ts'
@@ -68,10 +69,10 @@ export class Writes {
     // Record the task as sent even if an earlier run started it, so that a cancelled job still waits for the task to
     // finish.
     cancellation.noteSent(step)
-    // Claim the task, so that another job on the same guest can't mistake it for its own.
-    await ports.runs.claimTask(record.cluster, upid, record.id)
+    // Reserve the task, so that another job on the same guest can't mistake it for its own.
+    await ports.jobStore.reserveTask(record.cluster, upid, record.id)
     const auditing = this.audit('upid', { upids: [upid], effect: describeTask(step, request) })
-    await Promise.all([ports.runs.write(record.id, token, `upid:${step}`, upid), auditing])
+    await Promise.all([ports.jobStore.write(record.id, token, `upid:${step}`, upid), auditing])
     return { upid, wasStartedEarlier: earlierUpid !== undefined }
   }
 
@@ -93,7 +94,7 @@ export class Writes {
     const { cancellation, ports, record, token } = this.#scope
     cancellation.throwIfRequested()
     const entry: JournalEntry = { sentAt: ports.now(), state: 'sent', label }
-    await ports.runs.write(record.id, token, `noted:${step}`, entry)
+    await ports.jobStore.write(record.id, token, `noted:${step}`, entry)
   }
 
   /** Asks Proxmox to stop a task. This needs no journal entry, because stopping a task twice is harmless. */
@@ -102,7 +103,7 @@ export class Writes {
     // A UPID has the form `UPID:NODE:…`.
     const [, node = ''] = upid.split(':')
     const auditEntry = { effect: { step: 'stop', node, types: [] }, upids: [upid] }
-    const confirmLease = () => ports.runs.requireOwner(record.id, token)
+    const confirmLease = () => ports.jobStore.requireOwner(record.id, token)
     const write: JobWrite<void> = { purpose: 'stop', auditEntry, send: () => proxmox().stopTask(upid) }
     await new LeasedSender(this.#scope, write, confirmLease).send()
   }
@@ -127,15 +128,15 @@ export class Writes {
    * @throws Unavailable `outcome-unknown` if an earlier run lost the response and no task can be found
    */
   async #findEarlierTask(step: string, request: TaskRequest): Promise<string | undefined> {
-    const { hasBegun, ports, record } = this.#scope
+    const { isResumed, ports, record } = this.#scope
     const entry = readEarlierEntry(this.#scope, step)
     const findTask = () => findOwnTask(request, this.#scope)
-    const isManualRetry = Boolean(record.run)
+    const isManualRetry = retryNumberOf(record) > 0
 
     let upid: string | undefined
     if (entry) {
       upid = await this.#poll(findTask, remainingRequestMs(entry, ports.now()))
-    } else if (hasBegun || isManualRetry) {
+    } else if (isResumed || isManualRetry) {
       // Search once even without a journal entry, because a manual retry doesn't have the failed job's journal. Only
       // the very first run can safely skip the search.
       upid = await findTask()
@@ -288,7 +289,7 @@ async function mayHaveSavedBeforeFailing(error: unknown, request: ChangeRequest)
   const isServerError = error instanceof PveError && error.method !== 'GET' && error.status === 500
   if (!isServerError) return false
 
-  return (await bestEffort(request.isDone(), 'an unread change counts as perhaps made')) ?? true
+  return (await bestEffort(request.isDone(), 'a change that cannot be read back counts as perhaps made')) ?? true
 }
 
 const appearTimeoutOf = (request: ChangeRequest): number => request.appearTimeoutMs ?? defaultAppearTimeoutMs

@@ -19,8 +19,8 @@ import { undoUncertainFault } from './undo-fault.ts'
 export async function findUnrecordedFault(context: DrillContext): Promise<number | undefined> {
   const { payload, job, proxmox, drills } = context
   const { node, kind } = payload
-  // `mayHaveActed` is only set after a crash, a manual retry or a loss of data in Redis.
-  if (!job.mayHaveActed) return undefined
+  // `mayHaveSentWrite` is only set after a crash, a manual retry or a loss of data in Redis.
+  if (!job.mayHaveSentWrite) return undefined
 
   // Don't look back beyond the latest report, because one job can run several drills in a row.
   const reports = await drills.list(job.cluster)

@@ -30,10 +30,10 @@ export async function readHaStates(proxmox: Proxmox): Promise<Map<string, string
  * sent the change.
  */
 export function buildStateChange(
-  { proxmox, job }: { proxmox: ProxmoxWriterPort; job: { mayHaveActed: boolean } },
+  { proxmox, job }: { proxmox: ProxmoxWriterPort; job: { mayHaveSentWrite: boolean } },
   { sid, from, to }: StateChange,
 ): ChangeRequest {
-  let mayBeSent = job.mayHaveActed
+  let mayBeSent = job.mayHaveSentWrite
   return {
     call: `PUT /cluster/ha/resources/${sid}`,
     id: sid,

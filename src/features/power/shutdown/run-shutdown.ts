@@ -281,7 +281,7 @@ async function stopGuests(
   if (running.length > 0) {
     warnings.push(context.translate('leftToNodes', { guests: joinGuestNames(running, context.strings) }))
   }
-  if (context.job.mayHaveActed) await closeEarlierQuestion(context)
+  if (context.job.mayHaveSentWrite) await closeEarlierQuestion(context)
 
   const waitedForPersonMs = passResults.reduce((totalMs, result) => totalMs + result.waitedForPersonMs, 0)
   return { leftVmids: running.map(({ vmid }) => vmid), waitedForPersonMs, warnings }

@@ -162,7 +162,7 @@ export class NodeStopper {
     if (this.#guard.hasChecked(remainingNames, shutdown.battery ? Number.POSITIVE_INFINITY : undefined)) return
 
     // After a crash, a node without a stored result may already be going down.
-    const answers = await Promise.all(remaining.map((node) => (job.mayHaveActed ? this.#probe(node) : 'running')))
+    const answers = await Promise.all(remaining.map((node) => (job.mayHaveSentWrite ? this.#probe(node) : 'running')))
     const nodes = remainingNames.filter((_, index) => answers[index] === 'running')
     if (nodes.length === 0) return
 
@@ -313,7 +313,7 @@ export class NodeStopper {
       call: `POST /nodes/${node.name}/status`,
       id: `shutdown ${node.name}`,
       // After a crash, only send the command if we are sure that the node has been running the whole time.
-      isDone: async () => isAnswerLost || (job.mayHaveActed && (await this.#probe(node)) !== 'running'),
+      isDone: async () => isAnswerLost || (job.mayHaveSentWrite && (await this.#probe(node)) !== 'running'),
       send: () =>
         this.#guard.shutDown(node.name, options).catch((error: unknown) => {
           isAnswerLost = mayHaveArrived(error)

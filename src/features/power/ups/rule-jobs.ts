@@ -14,8 +14,8 @@ import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import { type Enqueue, noNode, type OrderedJob } from '../../../core/order.ts'
 import { type Identity, upsRule } from '../../../core/roles.ts'
+import { type JobStore, jobCard } from '../../../engine/jobs/job-store.ts'
 import type { Locks } from '../../../engine/jobs/locks.ts'
-import { jobCard, type Runs } from '../../../engine/jobs/runs.ts'
 import { describeBattery } from '../nut/texts.ts'
 import { chooseOutageTexts } from './order-texts.ts'
 import type { Outage, RuleOrder, UpsPoll } from './outage.ts'
@@ -24,7 +24,7 @@ interface Options {
   cluster: string
   /** Returns the channel in which the jobs' chat messages are posted, and its locale. */
   findPlace(): Locale & { target: Target }
-  runs: Pick<Runs, 'record' | 'view' | 'read'>
+  jobStore: Pick<JobStore, 'record' | 'status' | 'read'>
   locks: Pick<Locks, 'holderOf'>
   enqueue: Enqueue
   outbox: Outbox
@@ -57,11 +57,11 @@ export class RuleJobs {
 
   /** Returns the job's state and who cancelled it, or `undefined` if the job hasn't been stored. */
   async read(id: string): Promise<UpsPoll['job']> {
-    const { runs } = this.#options
-    if (!(await runs.record(id))) return undefined
+    const { jobStore } = this.#options
+    if (!(await jobStore.record(id))) return undefined
 
-    const view = await runs.view(id)
-    return { ...view, cancelledBy: await runs.read<Identity>(id, 'cancel') }
+    const status = await jobStore.status(id)
+    return { ...status, cancelledBy: await jobStore.read<Identity>(id, 'cancel') }
   }
 
   /**
@@ -69,20 +69,20 @@ export class RuleJobs {
    * scheduled or waiting for other jobs doesn't hold the lock, so it doesn't replace the rule's own job.
    */
   async findRunningJob(): Promise<UpsPoll['runningJob']> {
-    const { cluster, locks, runs } = this.#options
+    const { cluster, locks, jobStore } = this.#options
     const holder = await locks.holderOf(`${cluster}:power`)
-    const job = holder === undefined ? undefined : await runs.record(holder)
-    if (!job || (await runs.view(job.id)).endedAt !== undefined) return undefined
+    const job = holder === undefined ? undefined : await jobStore.record(holder)
+    if (!job || (await jobStore.status(job.id)).endedAt !== undefined) return undefined
 
     return job.worker === 'cluster-shutdown' ? 'shutdown' : 'start'
   }
 
   /** Queues the job for a decision. Calling this twice for the same decision creates only one job. */
   async queue(outage: Outage, order: RuleOrder): Promise<void> {
-    const { runs, outbox, enqueue } = this.#options
+    const { jobStore, outbox, enqueue } = this.#options
     const job = this.#createJob(outage, order)
 
-    if (!(await runs.record(job.id))) {
+    if (!(await jobStore.record(job.id))) {
       await this.#auditOnce(job, outage, order)
       const message = { title: job.title, state: 'queued', fields: job.shows } as const
       await outbox.put(jobCard({ ...job, createdAt: order.atMs }, CardStage.queued, message))

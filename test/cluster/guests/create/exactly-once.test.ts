@@ -55,7 +55,7 @@ describe.each([
   test('gets the lowest VMID that no guest has and no other job has claimed', async () => {
     for (const vmid of [100, 102]) site.addGuest(vmid, { name: `old${vmid}` })
     const job = await queue()
-    job.claimedByOthers = ['vmid:101']
+    job.reservedByOthers = ['vmid:101']
     await job.run()
     expect(listCreations()).toEqual([103])
   })
@@ -63,7 +63,7 @@ describe.each([
   test.each(['a guest', 'a job'])('is not created if %s has taken its typed VMID since the plan', async (taker) => {
     const job = await queue('vmid:150')
     if (taker === 'a guest') takeVmid(150)
-    else job.claimedByOthers = ['vmid:150']
+    else job.reservedByOthers = ['vmid:150']
     expect(await job.fail()).toBe('vmid-taken')
     expect([site.writes, await leftoversOf(job)]).toEqual([[], []])
   })
@@ -154,8 +154,8 @@ describe.each([
 
   test.each([0.35, 30])("does not adopt another job's VM of the same name, %d s after that began", async (seconds) => {
     const job = await loseStepsBesideOther(seconds)
-    job.claimedByOthers = ['vmid:100']
-    expect(await job.worker.hasActed!(job.hookContext as never)).toBe(false)
+    job.reservedByOthers = ['vmid:100']
+    expect(await job.worker.findsOwnChange!(job.hookContext as never)).toBe(false)
     await job.run()
     expect([vmidsOfApp(), job.hookContext.results.listNumbers('choose')]).toEqual([[100, 101], [1]])
   })
@@ -177,7 +177,7 @@ describe.each([
   test('keeps its plan after a loss of data, once its VM exists', async () => {
     const job = await queue()
     await crashIn(job, creation, 30)
-    expect(await job.worker.hasActed!(job.hookContext as never)).toBe(true)
+    expect(await job.worker.findsOwnChange!(job.hookContext as never)).toBe(true)
   })
 
   test('does not return to a VMID that it gave up before a crash', async () => {
@@ -295,7 +295,7 @@ describe('the retry of a VM from a template', () => {
 test("a clone is recognized by its disks' names in the log of an older Proxmox", async () => {
   const job = await site.queue('template:9000 storage:local-lvm start:false')
   await site.harness.proxmox.cloneGuest({ node: 'pve1', kind: 'qemu', vmid: 9000 }, { newid: 300 })
-  job.claimedByOthers = ['vmid:300']
+  job.reservedByOthers = ['vmid:300']
   await crashIn(job, /clone/, 600)
   for (const [i, task] of site.node('pve1').tasks.entries()) {
     task.lines = [

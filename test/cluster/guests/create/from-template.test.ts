@@ -1,6 +1,6 @@
 /** What `vm create template:…` clones, what it changes in the clone, and what it refuses. */
 import { describe, expect, test } from 'vitest'
-import { UnreadResult } from '../../../../src/core/observed.ts'
+import { ReadBackFailed } from '../../../../src/core/observed.ts'
 import { GiB } from '../../../../src/core/values/args.ts'
 import { fail } from '../../../../src/simulator/base/fault.ts'
 import { fieldOf, warningsOf } from '../../../commands/fixtures/ha-harness.ts'
@@ -211,7 +211,7 @@ test.each(['start:false', 'template:cloud start:false'])(
       if (path.endsWith('/100/config')) throw fail('ipcc_send_rec failed')
     }
 
-    await expect(job.run()).rejects.toBeInstanceOf(UnreadResult)
+    await expect(job.run()).rejects.toBeInstanceOf(ReadBackFailed)
   },
 )
 

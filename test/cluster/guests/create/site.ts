@@ -166,7 +166,7 @@ class Job {
   steps: Record<string, { result: unknown }> = {}
   upids = new Map<string, string>()
   /** The names that other jobs have claimed, such as `vmid:100`. */
-  claimedByOthers: string[] = []
+  reservedByOthers: string[] = []
   /** Runs after Proxmox has started a task, and before the job stores its ID. */
   afterSend: ((step: string, upid: string) => unknown) | undefined
   readonly cardFields: Field[] = []
@@ -192,7 +192,7 @@ class Job {
     const job = { id: this.id, cluster: 'main', language: 'en', tz: 'UTC', ordered: { node, at: since } }
     return {
       payload,
-      job: { ...job, mayHaveActed: this.#hasBegun },
+      job: { ...job, mayHaveSentWrite: this.#hasBegun },
       proxmox: this.#site.harness.proxmox,
       strings: strings.en,
       results: new StoredSteps(this.steps),
@@ -212,8 +212,8 @@ class Job {
     this.#hasBegun = true
     return runJob(this.#site.harness, this.order, undefined, {
       job,
-      stepMethods: this.#createStepMethods(job.mayHaveActed),
-      claim: async (name: string) => !this.claimedByOthers.includes(name),
+      stepMethods: this.#createStepMethods(job.mayHaveSentWrite),
+      reserve: async (name: string) => !this.reservedByOthers.includes(name),
       addCardFields: async (fields: Field[]) => void this.cardFields.push(...fields),
       expiries: { add: async (_job: string, expiry: unknown) => void this.expiries.push(expiry) },
       translate: (key: string, values = {}) => interpolateUnchecked(texts[key]!, values),
@@ -227,7 +227,7 @@ class Job {
     throw new Error(`the job didn't fail with a user error: ${JSON.stringify(error)}`, { cause: error })
   }
 
-  #createStepMethods(mayHaveActed: boolean): JobOverrides['stepMethods'] {
+  #createStepMethods(mayHaveSentWrite: boolean): JobOverrides['stepMethods'] {
     return {
       run: async (name: string, work: () => Promise<unknown>, key?: StepKey) => {
         const id = toStepId(name, key)
@@ -246,7 +246,7 @@ class Job {
       hasFinished: (name: string, key?: StepKey) => toStepId(name, key) in this.steps,
       startTask: async (name: string, task: TaskRequest, key?: StepKey) => {
         const id = toStepId(name, key)
-        const earlier = this.upids.get(id) ?? (mayHaveActed ? await this.#findTask(task) : undefined)
+        const earlier = this.upids.get(id) ?? (mayHaveSentWrite ? await this.#findTask(task) : undefined)
         const upid = earlier ?? (await this.#send(name, task))
         this.upids.set(id, upid)
         return upid

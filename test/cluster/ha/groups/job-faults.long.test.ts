@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import create from '../../../../commands/ha/group/create.ts'
 import set from '../../../../commands/ha/group/set.ts'
 import type { Command } from '../../../../src/core/command.ts'
-import { UnreadResult } from '../../../../src/core/observed.ts'
+import { ReadBackFailed } from '../../../../src/core/observed.ts'
 import type { ChangeRequest } from '../../../../src/core/step-runner.ts'
 import { listLineSubjects } from '../../../../src/core/work/subjects.ts'
 import type { Worker } from '../../../../src/core/worker.ts'
@@ -69,7 +69,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
       return carryOut()
     }
 
-    await expect(site.runJob(job)).rejects.toThrow(UnreadResult)
+    await expect(site.runJob(job)).rejects.toThrow(ReadBackFailed)
   })
 
   test('a job that runs again writes nothing twice', async () => {
@@ -231,7 +231,7 @@ describe('while the job waits for HA', () => {
       return carryOut()
     }
 
-    await expect(site.runJob(job)).rejects.toThrow(UnreadResult)
+    await expect(site.runJob(job)).rejects.toThrow(ReadBackFailed)
   })
 
   test('the result is unknown if the HA status cannot be read after the wait has timed out', async () => {
@@ -243,7 +243,7 @@ describe('while the job waits for HA', () => {
       return value
     }
 
-    await expect(site.runJob(job, { pollUntil } as never)).rejects.toThrow(UnreadResult)
+    await expect(site.runJob(job, { pollUntil } as never)).rejects.toThrow(ReadBackFailed)
   })
 
   test('a request to stop ends the wait', async () => {

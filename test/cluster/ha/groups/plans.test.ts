@@ -68,11 +68,11 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     ['ha group create shop pve1:2,pve2:1 guests:web,mail restricted:false nofailback:false', ['guests', 'restricted']],
     ['ha group create shop pve1:2 guests:4711 restricted:true nofailback:false', ['nodes', 'guests']],
   ])('in a pasted block, `%s` counts as done unless it differs: %j', async (line, differsIn) => {
-    const withMetGoal = vi.spyOn(UserError.prototype, 'withMetGoal')
-    onTestFinished(() => withMetGoal.mockRestore())
+    const withAlreadyDone = vi.spyOn(UserError.prototype, 'withAlreadyDone')
+    onTestFinished(() => withAlreadyDone.mockRestore())
 
     await site.say(line)
-    expect(withMetGoal).toHaveBeenCalledWith({ differsIn })
+    expect(withAlreadyDone).toHaveBeenCalledWith({ differsIn })
   })
 
   test.each([

@@ -1,6 +1,6 @@
 /** What `ha group create` and `ha group set` send to Proxmox, where the guests end up, and what the result says. */
 import { describe, expect, test } from 'vitest'
-import { UnreadResult } from '../../../../src/core/observed.ts'
+import { ReadBackFailed } from '../../../../src/core/observed.ts'
 import { PveFault } from '../../../../src/simulator/base/fault.ts'
 import { Reply } from '../../../../src/simulator/base/reply.ts'
 import { visibleText } from '../../../card-text.ts'
@@ -145,7 +145,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
       if (method === 'GET' && site.writes.length > 0) throw new PveFault(500, 'ipcc_send_rec failed')
       return carryOut()
     }
-    await expect(site.runJob(job)).rejects.toThrow(UnreadResult)
+    await expect(site.runJob(job)).rejects.toThrow(ReadBackFailed)
     expect(await listDrafts()).toEqual(['spare'])
   })
 

@@ -240,7 +240,7 @@ async function openMonitors(prefix: string) {
     await runtime.close()
   })
 
-  const { runs, locks, audit, recordCrypto, queueRedis } = runtime
+  const { jobStore, locks, audit, recordCrypto, queueRedis } = runtime
   const store = new UpsStore(queueRedis, prefix, recordCrypto)
   const world = {
     nowMs: Date.now() - 3600_000,
@@ -274,7 +274,7 @@ async function openMonitors(prefix: string) {
       },
       jobs: new RuleJobs({
         ...shared,
-        runs,
+        jobStore,
         locks,
         trail: audit.trail,
         audit: mortal(audit.log.append),

@@ -10,30 +10,30 @@ import type { Decision, PendingOrder } from '../../core/order.ts'
 import type { DispatchServices } from '../events.ts'
 
 /**
- * Claims a pending order, runs `work` and then removes the order. Does nothing if another click has changed the order
+ * Locks a pending order, runs `work` and then removes the order. Does nothing if another click has changed the order
  * first.
  */
-export async function withClaim(
+export async function withOrderLock(
   pending: PendingOrder,
   { pendingOrders, explain }: DispatchServices,
-  work: (claimed: PendingOrder) => Promise<void>,
+  work: (locked: PendingOrder) => Promise<void>,
   decision?: Decision,
 ): Promise<void> {
-  const claimed: PendingOrder = { ...pending, hasBegun: true, version: pending.version + 1 }
-  if (!(await pendingOrders.save(claimed))) return
+  const locked: PendingOrder = { ...pending, hasBegun: true, version: pending.version + 1 }
+  if (!(await pendingOrders.save(locked))) return
 
   try {
-    await work(claimed)
+    await work(locked)
   } catch (error) {
-    // If Redis is unreachable, keep the claim. The job may already be queued, and the same event will be redelivered.
+    // If Redis is unreachable, keep the lock. The job may already be queued, and the same event will be redelivered.
     if (explain(error)?.code === 'redis-gone') throw error
 
-    // A question stays open after an error, so release the claim to let users cancel it. A wait just ends with the
+    // A question stays open after an error, so release the lock to let users cancel it. A wait just ends with the
     // error.
-    if (pending.kind !== 'wait') await pendingOrders.save({ ...pending, version: claimed.version + 1 })
+    if (pending.kind !== 'wait') await pendingOrders.save({ ...pending, version: locked.version + 1 })
     throw error
   }
 
   // Remove the order last, so that a crash can't lose it. This does nothing if `work` replaced it with a new question.
-  await pendingOrders.remove(claimed, decision)
+  await pendingOrders.remove(locked, decision)
 }

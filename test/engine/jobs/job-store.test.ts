@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
 import { defineStep } from '../../../src/core/steps.ts'
-import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
+import type { JobRecord } from '../../../src/engine/jobs/job-store.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { Catalogue } from '../../../src/syntax/catalogue.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
@@ -25,87 +25,87 @@ const installationWith = (hooks: StepHooks = {}) =>
 
 describe.concurrent('what a job stores', () => {
   test('is written by the process that owns the job, and by no other', async () => {
-    const { runs, redis, prefix } = installationWith()
+    const { jobStore, redis, prefix } = installationWith()
     const lock = `${prefix}:jobs:j1:lock`
     await redis.set(lock, 'mine', 'PX', lockMs)
-    await runs.write('j1', 'mine', 'step:a', { result: 1 })
-    await expect(runs.write('j1', 'yours', 'step:a', { result: 2 })).rejects.toThrow(LostJob)
+    await jobStore.write('j1', 'mine', 'step:a', { result: 1 })
+    await expect(jobStore.write('j1', 'yours', 'step:a', { result: 2 })).rejects.toThrow(LostJob)
     await redis.del(lock)
-    await expect(runs.write('j1', 'mine', 'step:a', { result: 3 })).rejects.toThrow(LostJob)
-    expect(await runs.read('j1', 'step:a')).toEqual({ result: 1 })
-    const results = await runs.results('j1')
+    await expect(jobStore.write('j1', 'mine', 'step:a', { result: 3 })).rejects.toThrow(LostJob)
+    expect(await jobStore.read('j1', 'step:a')).toEqual({ result: 1 })
+    const results = await jobStore.results('j1')
     expect(results.get(defineStep('a').returning<number>())).toBe(1)
     expect(results.has('b')).toBe(false)
   })
 
   test('counts as begun only if it is signed, so that a forged step does not skip the second plan', async () => {
-    const { runs, redis, prefix } = installationWith()
+    const { jobStore, redis, prefix } = installationWith()
     await redis.hset(`${prefix}:run:j1`, 'step:a', 'forged')
-    expect((await runs.open('j1')).hasBegun).toBe(false)
+    expect((await jobStore.open('j1')).hasStoredProgress).toBe(false)
   })
 
   test('tells for how long this process owns it', async () => {
-    const { runs, redis, prefix } = installationWith()
+    const { jobStore, redis, prefix } = installationWith()
     const lock = `${prefix}:jobs:j1:lock`
     await redis.set(lock, 'mine', 'PX', lockMs)
-    const ownedMs = await runs.requireOwner('j1', 'mine')
+    const ownedMs = await jobStore.requireOwner('j1', 'mine')
     expect(ownedMs).toBeLessThanOrEqual(lockMs)
     expect(ownedMs).toBeGreaterThanOrEqual(await redis.pttl(lock))
-    await expect(runs.requireOwner('j1', 'yours')).rejects.toThrow(LostJob)
+    await expect(jobStore.requireOwner('j1', 'yours')).rejects.toThrow(LostJob)
     await redis.pexpire(lock, 0)
-    await expect(runs.requireOwner('j1', 'mine')).rejects.toThrow(LostJob)
+    await expect(jobStore.requireOwner('j1', 'mine')).rejects.toThrow(LostJob)
   })
 
   test('holds for its own place only: copied to another step or job, or altered, it is not found', async () => {
-    const { runs, redis, prefix } = installationWith()
+    const { jobStore, redis, prefix } = installationWith()
     await redis.set(`${prefix}:jobs:j1:lock`, 'mine', 'PX', lockMs)
-    await runs.write('j1', 'mine', 'step:a', { result: 'yes' })
+    await jobStore.write('j1', 'mine', 'step:a', { result: 'yes' })
     const sealed = (await redis.hget(`${prefix}:run:j1`, 'step:a'))!
     await redis.hset(`${prefix}:run:j1`, 'step:b', sealed, 'step:a', sealed.replace('yes', 'no!'))
     await redis.hset(`${prefix}:run:j2`, 'step:a', sealed, 'cancel', sealed)
-    expect(await runs.read('j1', 'step:a')).toBeUndefined()
-    expect(await runs.read('j1', 'step:b')).toBeUndefined()
-    expect(await runs.read('j2', 'step:a')).toBeUndefined()
-    expect(await runs.read('j2', 'cancel')).toBeUndefined()
+    expect(await jobStore.read('j1', 'step:a')).toBeUndefined()
+    expect(await jobStore.read('j1', 'step:b')).toBeUndefined()
+    expect(await jobStore.read('j2', 'step:a')).toBeUndefined()
+    expect(await jobStore.read('j2', 'cancel')).toBeUndefined()
   })
 
   test('is claimed by one job only, whoever asks at once', async () => {
-    const { runs } = installationWith()
+    const { jobStore } = installationWith()
     const jobs = Array.from({ length: 20 }, (_, i) => `j${i}`)
-    const claims = await Promise.all(jobs.map((job) => runs.claim('main', 'vmid:100', job)))
+    const claims = await Promise.all(jobs.map((job) => jobStore.reserve('main', 'vmid:100', job)))
     expect(claims.filter(Boolean)).toHaveLength(1)
     const owner = jobs[claims.indexOf(true)]!
-    expect(await runs.claim('main', 'vmid:100', owner)).toBe(true)
-    expect(await runs.claim('other', 'vmid:100', 'j99')).toBe(true)
+    expect(await jobStore.reserve('main', 'vmid:100', owner)).toBe(true)
+    expect(await jobStore.reserve('other', 'vmid:100', 'j99')).toBe(true)
   })
 
   test('is forgotten for the oldest ended ones of more than 5,000 jobs, never for one that waits', async () => {
-    const { runs, redis, prefix } = installationWith()
-    const create = (id: string, createdAt: number) => runs.create({ id, createdAt, card: `c-${id}` } as JobRecord)
+    const { jobStore, redis, prefix } = installationWith()
+    const create = (id: string, createdAt: number) => jobStore.create({ id, createdAt, card: `c-${id}` } as JobRecord)
     await create('ended', 1)
     await create('waits', 2)
-    await runs.setView('ended', { state: 'ok', endedAt: 3 })
+    await jobStore.setStatus('ended', { state: 'ok', endedAt: 3 })
     await Promise.all(Array.from({ length: 5000 }, (_, i) => create(`j${i}`, 10 + i)))
-    expect((await runs.ids(6000)).slice(5000)).toEqual(['waits'])
+    expect((await jobStore.ids(6000)).slice(5000)).toEqual(['waits'])
     expect(await redis.ttl(`${prefix}:run:ended`)).toBeCloseTo(600, -2)
     expect(await redis.ttl(`${prefix}:run:waits`)).toBeGreaterThan(86_400)
   })
 
   test('of an ended job stays as it is, whatever a late process writes', async () => {
-    const { runs } = installationWith()
-    await runs.setView('j1', { state: 'running', progress: { step: 1, of: 3 } })
-    await runs.setView('j1', { state: 'ok', endedAt: 7 })
-    await runs.setView('j1', { state: 'running' })
-    expect(await runs.view('j1')).toEqual({ state: 'ok', endedAt: 7 })
+    const { jobStore } = installationWith()
+    await jobStore.setStatus('j1', { state: 'running', progress: { step: 1, of: 3 } })
+    await jobStore.setStatus('j1', { state: 'ok', endedAt: 7 })
+    await jobStore.setStatus('j1', { state: 'running' })
+    expect(await jobStore.status('j1')).toEqual({ state: 'ok', endedAt: 7 })
   })
 
   test('is not ended by a process that has lost it', async () => {
-    const { runs, redis, prefix } = installationWith()
+    const { jobStore, redis, prefix } = installationWith()
     await redis.set(`${prefix}:jobs:j1:lock`, 'another', 'PX', lockMs)
-    await expect(runs.setView('j1', { state: 'ok', endedAt: 7 }, 'mine')).rejects.toThrow(LostJob)
-    expect(await runs.view('j1')).toEqual({ state: 'queued' })
-    await runs.setView('j1', { state: 'ok', endedAt: 8 }, 'another')
-    expect(await runs.view('j1')).toMatchObject({ endedAt: 8 })
+    await expect(jobStore.setStatus('j1', { state: 'ok', endedAt: 7 }, 'mine')).rejects.toThrow(LostJob)
+    expect(await jobStore.status('j1')).toEqual({ state: 'queued' })
+    await jobStore.setStatus('j1', { state: 'ok', endedAt: 8 }, 'another')
+    expect(await jobStore.status('j1')).toMatchObject({ endedAt: 8 })
   })
 })
 
@@ -152,7 +152,7 @@ describe.concurrent('a job', () => {
 
   test('that lost its lock while it looked for the effect does not send it', async () => {
     const reading = gate()
-    const { worker, order, ended, stealLock, expireLocks, cluster, runs, lostJobs } = installationWith({
+    const { worker, order, ended, stealLock, expireLocks, cluster, jobStore, lostJobs } = installationWith({
       look: () => {
         cluster.reading = () => reading.pass()
       },
@@ -169,7 +169,7 @@ describe.concurrent('a job', () => {
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
-    expect(await runs.upids(id)).toHaveLength(1)
+    expect(await jobStore.upids(id)).toHaveLength(1)
   })
 
   test.each([
@@ -212,11 +212,11 @@ describe.concurrent('a job', () => {
   })
 
   test('that Redis gives to the same process again ends its earlier run', async () => {
-    const { worker, order, ended, cluster, redis, prefix, runs, lostJobs } = installationWith()
+    const { worker, order, ended, cluster, redis, prefix, jobStore, lostJobs } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await until(async () => (await runs.upids(id)).length > 0, 'the task to be followed')
+    await until(async () => (await jobStore.upids(id)).length > 0, 'the task to be followed')
     const queue = `${prefix}:jobs`
     await redis.multi().rpoplpush(`${queue}:active`, `${queue}:wait`).zadd(`${queue}:marker`, 0, '0').exec()
     await until(() => lostJobs.includes(id), 'the earlier run to end')
@@ -258,7 +258,7 @@ describe.concurrent('a job', () => {
   })
 
   test('takes no task for its own that is older, of another token, or another job’s', async () => {
-    const { worker, order, ended, cluster, runs } = installationWith()
+    const { worker, order, ended, cluster, jobStore } = installationWith()
     cluster.now -= 60
     const older = cluster.begin('qmstart', '100', 'pve1')
     cluster.now += 60
@@ -269,7 +269,7 @@ describe.concurrent('a job', () => {
     const second = await order({ worker: 'start', payload: { vmid: 100 } })
     await ended(second)
     expect(cluster.sent('guestPower')).toBe(2)
-    const upids = [...(await runs.upids(first)), ...(await runs.upids(second))]
+    const upids = [...(await jobStore.upids(first)), ...(await jobStore.upids(second))]
     expect(new Set(upids).size).toBe(2)
     expect(upids).not.toContain(older.upid)
     expect(upids).not.toContain(somebodys.upid)
@@ -279,7 +279,7 @@ describe.concurrent('a job', () => {
     new OutcomeUnknown({ method: 'POST', path: '/x' }, 'https://pve1', new Error('socket hang up'))
 
   test('whose answer was lost finds the task that it caused', async () => {
-    const { worker, order, ended, cluster, runs } = installationWith()
+    const { worker, order, ended, cluster, jobStore } = installationWith()
     cluster.after = () => {
       throw lostAnswer()
     }
@@ -287,7 +287,7 @@ describe.concurrent('a job', () => {
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
-    expect(await runs.upids(id)).toEqual([cluster.taskList[0]!.upid])
+    expect(await jobStore.upids(id)).toEqual([cluster.taskList[0]!.upid])
   })
 
   test('whose answer was lost and whose task is nowhere is never sent again, and says so', async () => {

@@ -1,16 +1,16 @@
 /**
  * Makes a pasted block of commands safe to run again, so that users can paste a whole runbook a second time after a
- * failure. If a command's goal is already met, for example because the VM that it creates exists, we report it as
+ * failure. If a command has nothing left to do, for example because the VM that it creates exists, we report it as
  * "Already done" instead of failing, and the block continues.
  *
  * orders/planning.ts calls this whenever it plans a line of a block, including just before the job runs. Each command
- * defines what "met" means through `UserError.withMetGoal` or `Command.describeExisting`.
- * A command that adds something has no such goal, and is handled by repeated-line.ts.
+ * defines what "already done" means through `UserError.withAlreadyDone` or `Command.describeExisting`.
+ * A command that adds something is never done in this sense, and is handled by repeated-line.ts.
  */
 
 import { quoteLine } from '../core/cards/rest-of-block.ts'
 import { answer, type Command, type Plan } from '../core/command.ts'
-import { type MetGoal, UserError } from '../core/errors.ts'
+import { type AlreadyDone, UserError } from '../core/errors.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import type { Order } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
@@ -37,11 +37,11 @@ const texts = defineTexts({
 type Context = Parameters<Command['plan']>[0]
 
 /**
- * Plans a line of a block. It gets an "Already done" answer if its goal is already met. If it would add something that
- * an earlier paste has added, it gets that answer too, or has to be confirmed.
+ * Plans a line of a block. It gets an "Already done" answer if it has nothing left to do. If it would add something
+ * that an earlier paste has added, it gets that answer too, or has to be confirmed.
  */
 export async function planLineOfBlock(order: Order, command: Command, context: Context): Promise<Plan> {
-  const plan = await planUnlessMet(order, command, context)
+  const plan = await planUnlessDone(order, command, context)
   if (plan.kind === 'answer') return plan
 
   const needsFreshCopy = precedesDestruction(order, context.services.catalogue)
@@ -58,7 +58,7 @@ export async function planLineOfBlock(order: Order, command: Command, context: C
   }
 }
 
-async function planUnlessMet(order: Order, command: Command, context: Context): Promise<Plan> {
+async function planUnlessDone(order: Order, command: Command, context: Context): Promise<Plan> {
   // The current state says nothing about the time for which a command is scheduled.
   if (context.isForLater) return command.plan(context)
 
@@ -71,11 +71,11 @@ async function planUnlessMet(order: Order, command: Command, context: Context): 
   } catch (error) {
     if (!(error instanceof UserError)) throw error
 
-    const goal = error.metGoal
-    if (!goal || !isMet(goal, order, catalogue)) throw error
+    const alreadyDone = error.alreadyDone
+    if (!alreadyDone || !isDone(alreadyDone, order, catalogue)) throw error
 
     const { language } = order
-    const { madeAtMs } = goal
+    const { madeAtMs } = alreadyDone
     const findings = [toMessageError(strings[language], command.text[language].errors, error).says]
     if (madeAtMs !== undefined) {
       findings.push(interpolate(texts[language].madeAt, { time: timestampMarkup(madeAtMs, order) }))
@@ -88,7 +88,7 @@ async function planUnlessMet(order: Order, command: Command, context: Context): 
  * Returns whether the existing state really satisfies the command. It doesn't if it differs in an argument that the
  * user gave.
  */
-function isMet({ differsIn = [], isOldCopy }: MetGoal, order: Order, catalogue: Catalogue): boolean {
+function isDone({ differsIn = [], isOldCopy }: AlreadyDone, order: Order, catalogue: Catalogue): boolean {
   if (differsIn.some((name) => name in order.values)) return false
 
   // An old snapshot doesn't protect today's data from a later command in the block that destroys it.

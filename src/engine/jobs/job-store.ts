@@ -102,17 +102,17 @@ export interface JournalEntry {
 export type TaskStop = 'sent' | 'refused'
 
 /** The job's current status, which job lists show along with its record. */
-export type View = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
+export type JobStatus = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
 
 interface JobSummary {
   record: JobRecord | undefined
-  view: View
+  status: JobStatus
   cancelledBy: Identity | undefined
   guestProgress: GuestProgress | undefined
 }
 
-/** How long a claim lasts by default. It outlasts any task, but eventually frees a VMID that was never used. */
-const claimForSeconds = 12 * 3600
+/** How long a reservation lasts by default. It outlasts any task, but eventually frees a VMID that was never used. */
+const reserveForSeconds = 12 * 3600
 const keepForSeconds = 30 * 24 * 3600
 /** Once the index has more jobs than this, the oldest finished ones are removed. */
 const maxStoredJobs = 5000
@@ -142,11 +142,11 @@ const unscheduleScript = `
 if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
 /**
- * Updates a job's view unless the job has already finished, and increments the metrics counter when it finishes.
- * Returns 0 if a token was passed that no longer owns the job. KEYS: run, bullLock, optional counter. ARGV: view,
+ * Updates a job's status unless the job has already finished, and increments the metrics counter when it finishes.
+ * Returns 0 if a token was passed that no longer owns the job. KEYS: run, bullLock, optional counter. ARGV: status,
  * hasEnded, token.
  */
-const viewScript = `
+const statusScript = `
 if ARGV[3] ~= '' and redis.call('GET', KEYS[2]) ~= ARGV[3] then return 0 end
 if redis.call('HGET', KEYS[1], 'ended') == '1' then return 1 end
 redis.call('HSET', KEYS[1], 'view', ARGV[1], 'ended', ARGV[2])
@@ -157,13 +157,13 @@ return 1`
  * Maps a job's final state to the BullMQ metrics counter to increment. We count these ourselves, because BullMQ would
  * consider a job completed even if it has reported a failure.
  */
-const countersByState: Partial<Record<View['state'], string>> = {
+const countersByState: Partial<Record<JobStatus['state'], string>> = {
   ok: 'completed',
   warning: 'completed',
   failed: 'failed',
 }
 
-type RunField = 'plan' | 'guests' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
+type JobField = 'plan' | 'guests' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
 
 /**
  * Returns whether the field holds a step's result, journal entry or task ID. A job with such a field keeps its plan.
@@ -171,13 +171,13 @@ type RunField = 'plan' | 'guests' | `${'step' | 'intent' | 'noted' | 'upid' | 's
 export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
 
 /** A snapshot of everything that is stored about a job. Values without a valid signature read as `undefined`. */
-export interface StoredRun {
+export interface StoredJob {
   record: JobRecord | undefined
   hasEnded: boolean
   /** The progress that the job's card showed most recently. */
-  progress?: View['progress'] | undefined
+  progress?: JobStatus['progress'] | undefined
   /** Whether any step has stored something. */
-  hasBegun: boolean
+  hasStoredProgress: boolean
   /**
    * When Redis may have lost data, in milliseconds since the epoch. Only set if that was after the job was ordered, in
    * which case the job may have sent more requests than are stored.
@@ -185,7 +185,7 @@ export interface StoredRun {
   lossAt?: number
   /** The names of all fields in the job's hash, whether or not their signatures are valid. */
   fields: readonly string[]
-  read<T>(field: RunField): T | undefined
+  read<T>(field: JobField): T | undefined
 }
 
 /**
@@ -198,10 +198,11 @@ redis.call('HSET', KEYS[2], ARGV[2], ARGV[3], 'starts', '0')
 return redis.call('PTTL', KEYS[1])`
 
 /**
- * Claims a name if it is free or held by `ownerToReplace`, and returns the resulting owner. This needs a script because
- * Redis 6.2 can't combine `NX` and `GET` in one `SET`. KEYS: claim. ARGV: jobId, ttlSeconds, ownerToReplace.
+ * Reserves a name if it is free or held by `ownerToReplace`, and returns the resulting owner. This needs a script
+ * because Redis 6.2 can't combine `NX` and `GET` in one `SET`. KEYS: reservation. ARGV: jobId, ttlSeconds,
+ * ownerToReplace.
  */
-const claimScript = `
+const reserveScript = `
 local owner = redis.call('GET', KEYS[1])
 if owner and owner ~= ARGV[3] then return owner end
 redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2])
@@ -213,7 +214,7 @@ function requireTimeLeft(id: string, ms: number): number {
   return ms
 }
 
-export class Runs {
+export class JobStore {
   readonly redis: Redis
   readonly prefix: string
   readonly monitor: RecordMonitor
@@ -228,16 +229,16 @@ export class Runs {
     this.queue = new QueueLists(redis, prefix, this.#scheduledKey())
     this.#recordCrypto = recordCrypto
     this.#track = recordCrypto.monitor.register('job', async (id) =>
-      this.#countRevision(id, await redis.hgetall(this.#runKey(id))),
+      this.#countRevision(id, await redis.hgetall(this.#jobKey(id))),
     )
   }
 
-  #runKey = (id: string) => `${this.prefix}:run:${id}`
+  #jobKey = (id: string) => `${this.prefix}:run:${id}`
   #bullLockKey = (id: string) => `${this.prefix}:jobs:${id}:lock`
   #indexKey = () => `${this.prefix}:runs`
   /** Scheduled jobs have a separate index, so that a large number of them can't push running jobs out of job lists. */
   #scheduledKey = () => `${this.prefix}:runs-scheduled`
-  #claimKey = (cluster: string, name: string) => `${this.prefix}:claim:${cluster}:${name}`
+  #reservationKey = (cluster: string, name: string) => `${this.prefix}:claim:${cluster}:${name}`
   #cardJobKey = (card: string) => `${this.prefix}:card-job:${card}`
 
   /** Stores a new job. Returns `false` and changes nothing if the job already exists. */
@@ -247,7 +248,7 @@ export class Runs {
     const created = await this.redis.eval(
       createScript,
       3,
-      this.#runKey(record.id),
+      this.#jobKey(record.id),
       record.dueAtMs === undefined ? this.#indexKey() : this.#scheduledKey(),
       this.#cardJobKey(record.card),
       this.#recordCrypto.wrap('record', record.id, record),
@@ -255,7 +256,7 @@ export class Runs {
       record.id,
       maxStoredJobs,
       keepForSeconds + waitSeconds,
-      this.#runKey(''),
+      this.#jobKey(''),
     )
     // Have the monitor report it if the job disappears from Redis.
     this.#track(record.id, { revision: 0 })
@@ -271,13 +272,13 @@ export class Runs {
     const signedFields = Object.entries(fields).filter(
       ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
     )
-    const mayBeDeleted = this.#unwrapView(id, fields.view).endedAt !== undefined
+    const mayBeDeleted = this.#unwrapStatus(id, fields.view).endedAt !== undefined
     return { revision: signedFields.length + Number(mayBeDeleted), mayBeDeleted }
   }
 
   /** Returns the job with its latest plan applied, or `undefined` if it is missing or its signature is invalid. */
   async record(id: string): Promise<JobRecord | undefined> {
-    const [record, plan] = await this.redis.hmget(this.#runKey(id), 'record', 'plan')
+    const [record, plan] = await this.redis.hmget(this.#jobKey(id), 'record', 'plan')
     return this.#readRecord(id, record, plan)
   }
 
@@ -286,34 +287,34 @@ export class Runs {
     return originalRecord && { ...originalRecord, ...this.#unwrap<PlannedJob>(id, 'plan', plan) }
   }
 
-  #unwrap<T>(id: string, field: RunField | 'cancel', raw: unknown): T | undefined {
+  #unwrap<T>(id: string, field: JobField | 'cancel', raw: unknown): T | undefined {
     return this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
   }
 
-  #unwrapView(id: string, raw: unknown): View {
-    return this.#recordCrypto.unwrap<View>('run view', id, raw) ?? { state: 'queued' }
+  #unwrapStatus(id: string, raw: unknown): JobStatus {
+    return this.#recordCrypto.unwrap<JobStatus>('run view', id, raw) ?? { state: 'queued' }
   }
 
   /** Reads everything that is stored about a job in one round trip. */
-  async open(id: string): Promise<StoredRun> {
+  async open(id: string): Promise<StoredJob> {
     const [fields, lossAt] = await Promise.all([
-      this.redis.hgetall(this.#runKey(id)),
+      this.redis.hgetall(this.#jobKey(id)),
       readLossTime(this.redis, this.prefix),
     ])
     const record = this.#readRecord(id, fields.record, fields.plan)
     if (record) this.#track(id, { revision: 0 })
 
-    const view = this.#unwrapView(id, fields.view)
-    const stored: StoredRun = {
+    const status = this.#unwrapStatus(id, fields.view)
+    const stored: StoredJob = {
       record,
-      // Only count fields with a valid signature, because a job that has begun skips being planned again.
-      hasBegun: Object.entries(fields).some(
+      // Only count fields with a valid signature, because a job with stored progress skips being planned again.
+      hasStoredProgress: Object.entries(fields).some(
         ([field, raw]) => isProgress(field) && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
       ),
-      hasEnded: view.endedAt !== undefined,
-      progress: view.progress,
+      hasEnded: status.endedAt !== undefined,
+      progress: status.progress,
       fields: Object.keys(fields),
-      read: <T>(field: RunField) => this.#unwrap<T>(id, field, fields[field]),
+      read: <T>(field: JobField) => this.#unwrap<T>(id, field, fields[field]),
     }
     // Only a data loss that happened after the job was ordered can have affected it.
     if (record && record.askedAt <= lossAt) stored.lossAt = lossAt
@@ -355,21 +356,21 @@ export class Runs {
   /** Reads a job's record and status, but not its steps, in one round trip. */
   async summary(id: string): Promise<JobSummary> {
     const fields = ['record', 'plan', 'view', 'cancel', 'guests']
-    const [record, plan, storedView, cancel, guests] = await this.redis.hmget(this.#runKey(id), ...fields)
-    const view = this.#unwrapView(id, storedView)
+    const [record, plan, storedStatus, cancel, guests] = await this.redis.hmget(this.#jobKey(id), ...fields)
+    const status = this.#unwrapStatus(id, storedStatus)
     // Ignore the stored guest progress while the job waits for a lock. A job that crashed before its first step is
     // planned again, and may have to wait for all of its locks once more.
-    const isGuestProgressValid = view.state !== 'waiting-for-lock'
+    const isGuestProgressValid = status.state !== 'waiting-for-lock'
     return {
       record: this.#readRecord(id, record, plan),
-      view,
+      status,
       cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel),
       guestProgress: isGuestProgressValid ? this.#unwrap<GuestProgress>(id, 'guests', guests) : undefined,
     }
   }
 
-  async view(id: string): Promise<View> {
-    return this.#unwrapView(id, await this.redis.hget(this.#runKey(id), 'view'))
+  async status(id: string): Promise<JobStatus> {
+    return this.#unwrapStatus(id, await this.redis.hget(this.#jobKey(id), 'view'))
   }
 
   /**
@@ -377,14 +378,14 @@ export class Runs {
    * @param token The BullMQ lock token of the process that runs the job. If omitted, ownership isn't checked.
    * @throws LostJob if the token no longer owns the job.
    */
-  async setView(id: string, view: View, token = ''): Promise<void> {
-    const sealed = this.#recordCrypto.wrap('run view', id, view)
-    const hasEnded = view.endedAt === undefined ? 0 : 1
-    const keys = [this.#runKey(id), this.#bullLockKey(id)]
-    const counter = countersByState[view.state]
+  async setStatus(id: string, status: JobStatus, token = ''): Promise<void> {
+    const sealed = this.#recordCrypto.wrap('run view', id, status)
+    const hasEnded = status.endedAt === undefined ? 0 : 1
+    const keys = [this.#jobKey(id), this.#bullLockKey(id)]
+    const counter = countersByState[status.state]
     if (counter) keys.push(`${this.prefix}:jobs:metrics:${counter}`)
 
-    const result = await this.redis.eval(viewScript, keys.length, ...keys, sealed, hasEnded, token)
+    const result = await this.redis.eval(statusScript, keys.length, ...keys, sealed, hasEnded, token)
     if (result === 0) throw new LostJob(`job ${id} is run by another process`)
   }
 
@@ -394,32 +395,35 @@ export class Runs {
    */
   async countStart(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
     const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
-    const [starts, cancel] = (await this.redis.eval(script, 1, this.#runKey(id))) as [number, string]
+    const [starts, cancel] = (await this.redis.eval(script, 1, this.#jobKey(id))) as [number, string]
     return { starts, cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel) }
   }
 
   /** Resets the counter of `countStart`, for example because the job has made progress. */
   async resetStarts(id: string): Promise<void> {
-    await this.redis.hset(this.#runKey(id), 'starts', '0')
+    await this.redis.hset(this.#jobKey(id), 'starts', '0')
   }
 
-  /** Returns whether any step has stored something. Unlike `StoredRun.hasBegun`, this doesn't verify signatures. */
-  async hasBegun(id: string): Promise<boolean> {
-    return (await this.redis.hkeys(this.#runKey(id))).some(isProgress)
+  /**
+   * Returns whether any step has stored something. Unlike `StoredJob.hasStoredProgress`, this doesn't verify
+   * signatures.
+   */
+  async hasStoredProgress(id: string): Promise<boolean> {
+    return (await this.redis.hkeys(this.#jobKey(id))).some(isProgress)
   }
 
   /** Returns one stored value, or `undefined` if it is missing or its signature is invalid. */
-  async read<T>(id: string, field: RunField | 'cancel'): Promise<T | undefined> {
-    return this.#unwrap<T>(id, field, await this.redis.hget(this.#runKey(id), field))
+  async read<T>(id: string, field: JobField | 'cancel'): Promise<T | undefined> {
+    return this.#unwrap<T>(id, field, await this.redis.hget(this.#jobKey(id), field))
   }
 
   /**
    * Stores a value if this process still owns the job. Returns the milliseconds left on BullMQ's lock.
    * @throws LostJob if this process no longer owns the job.
    */
-  async write(id: string, token: string, field: RunField, value: unknown): Promise<number> {
+  async write(id: string, token: string, field: JobField, value: unknown): Promise<number> {
     const sealed = this.#recordCrypto.wrap(`run ${field}`, id, { value })
-    const keys = [this.#bullLockKey(id), this.#runKey(id)]
+    const keys = [this.#bullLockKey(id), this.#jobKey(id)]
     const remainingMs = await this.redis.eval(writeScript, keys.length, ...keys, token, field, sealed)
     return requireTimeLeft(id, Number(remainingMs))
   }
@@ -435,7 +439,7 @@ export class Runs {
 
   /** Returns the results of all finished steps, by step name. */
   async results(id: string): Promise<StoredSteps> {
-    const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('step:'))
+    const fields = (await this.redis.hkeys(this.#jobKey(id))).filter((field) => field.startsWith('step:'))
     const entries = await Promise.all(
       fields.map(
         async (field) => [field.slice('step:'.length), await this.read(id, field as `step:${string}`)] as const,
@@ -450,7 +454,7 @@ export class Runs {
 
   /** Returns the Proxmox tasks that the job has started, each with the step that it belongs to. */
   async tasks(id: string): Promise<{ step: string; upid: string }[]> {
-    const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('upid:'))
+    const fields = (await this.redis.hkeys(this.#jobKey(id))).filter((field) => field.startsWith('upid:'))
     const tasks = fields.map(async (field) => {
       const upid = await this.read<string>(id, field as `upid:${string}`)
       return upid === undefined ? [] : [{ step: field.slice('upid:'.length), upid }]
@@ -460,23 +464,23 @@ export class Runs {
 
   /** Stores a signed cancel request and notifies the process that is running the job. */
   async askToCancel(id: string, by: Identity): Promise<void> {
-    await this.redis.hset(this.#runKey(id), 'cancel', this.#recordCrypto.wrap('run cancel', id, { value: by }))
+    await this.redis.hset(this.#jobKey(id), 'cancel', this.#recordCrypto.wrap('run cancel', id, { value: by }))
     await this.redis.publish(`${this.prefix}:cancel`, id)
   }
 
   /** Reserves a name, such as `vmid:105`, for one job. Returns `false` if another job has reserved it. */
-  async claim(cluster: string, name: string, id: string, forSeconds = claimForSeconds): Promise<boolean> {
-    const key = this.#claimKey(cluster, name)
-    const owner = String(await this.redis.eval(claimScript, 1, key, id, forSeconds, ''))
+  async reserve(cluster: string, name: string, id: string, forSeconds = reserveForSeconds): Promise<boolean> {
+    const key = this.#reservationKey(cluster, name)
+    const owner = String(await this.redis.eval(reserveScript, 1, key, id, forSeconds, ''))
     if (owner === id) return true
     // Take over a VMID whose job has finished. From then on, only Proxmox knows whether the VMID is in use.
     if (!name.startsWith('vmid:') || !(await this.#hasOrderEnded(owner))) return false
-    return (await this.redis.eval(claimScript, 1, key, id, forSeconds, owner)) === id
+    return (await this.redis.eval(reserveScript, 1, key, id, forSeconds, owner)) === id
   }
 
-  /** Returns the ID of the job that has claimed a name or a task's UPID, or `undefined` if there is none. */
+  /** Returns the ID of the job that has reserved a name or a task's UPID, or `undefined` if there is none. */
   async ownerOf(cluster: string, name: string): Promise<string | undefined> {
-    return (await this.redis.get(this.#claimKey(cluster, name))) ?? undefined
+    return (await this.redis.get(this.#reservationKey(cluster, name))) ?? undefined
   }
 
   /** Returns whether the job and all of its retries have finished. */
@@ -484,11 +488,11 @@ export class Runs {
     const record = await this.record(firstJob)
     if (!record) return false
     const newestJobId = (await this.ofCard(record.card)) ?? firstJob
-    return (await this.view(newestJobId)).endedAt !== undefined
+    return (await this.status(newestJobId)).endedAt !== undefined
   }
 
   /** Reserves a Proxmox task for the job that started it, so that a retry doesn't mistake the task for its own. */
-  async claimTask(cluster: string, upid: string, id: string): Promise<boolean> {
-    return this.claim(cluster, upid, id, keepForSeconds)
+  async reserveTask(cluster: string, upid: string, id: string): Promise<boolean> {
+    return this.reserve(cluster, upid, id, keepForSeconds)
   }
 }
