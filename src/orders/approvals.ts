@@ -235,7 +235,7 @@ export async function askForApproval(
 
   // Copy the question to the other channels, each in its own language, and then notify the approvers.
   const cards: ApprovalCard[] = [{ order, title: plan.title }]
-  for (const copy of listCopies(pending, services)) {
+  for (const copy of listRequestsInOtherChannels(pending, services)) {
     const translated = await planInLanguageOf(copy, order, plan, services)
     await showChange(copy, approvalQuestion(pending, copy, translated, services), CardStage.waiting, services)
     cards.push({ order: copy, title: translated.title })
@@ -296,7 +296,7 @@ function approvalText(
  * Returns a copy of the order for each of the cluster's other channels, in that channel's language. The card key
  * depends on the plan's hash, so a changed plan gets a new card and the old card stays closed.
  */
-export function listCopies({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
+export function listRequestsInOtherChannels({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
   const { thread: _thread, ...withoutThread } = order
   return otherChannels(order, services).map((target) => ({
     ...withoutThread,
@@ -333,7 +333,7 @@ async function planInLanguageOf(
  * note about the waiting period is closed instead.
  * @param stage Pass `CardStage.waiting` if the same plan may need to ask on these cards again.
  */
-export async function closeCopies(
+export async function closeRequestsInOtherChannels(
   pending: PendingOrder,
   services: DispatchServices,
   buildMessage: (strings: Strings) => Message,
@@ -342,7 +342,7 @@ export async function closeCopies(
   if (pending.solo) return closeWaitNote(pending, services)
   if (pending.kind !== 'approve') return
 
-  for (const copy of listCopies(pending, services)) {
+  for (const copy of listRequestsInOtherChannels(pending, services)) {
     await showChange(copy, buildMessage(services.strings[copy.language]), stage, services)
   }
 }
@@ -399,5 +399,5 @@ export async function closeCards(
 ): Promise<void> {
   const { order } = pending
   await showChange(order, buildMessage(services.strings[order.language]), CardStage.decided, services)
-  await closeCopies(pending, services, buildMessage)
+  await closeRequestsInOtherChannels(pending, services, buildMessage)
 }

@@ -24,7 +24,7 @@ import { createRenderContext } from '../../features/incidents/cards/incident-lin
 import { incidentTitle } from '../../features/incidents/cards/incident-title.ts'
 import { cardKey } from '../../features/incidents/cards/post-incident.ts'
 import { buildShutdownNotice, isNoAnswer } from '../../features/power/planned-outage.ts'
-import { listCopies } from '../../orders/approvals.ts'
+import { listRequestsInOtherChannels } from '../../orders/approvals.ts'
 import { knownClusters } from '../../orders/choose-cluster.ts'
 import type { Click, DispatchServices } from '../../orders/events.ts'
 import { checkDecider } from '../../orders/flow/deciders.ts'
@@ -241,7 +241,8 @@ export class HomeReader {
 
     // An approval request is also copied to the cluster's other channels. Find a Slack message on which this user may
     // click. Without one, we still list the request if their role in a direct message allows the decision.
-    const shownOrders = action === 'approve' ? [order, ...listCopies(pending, this.#services)] : [order]
+    const shownOrders =
+      action === 'approve' ? [order, ...listRequestsInOtherChannels(pending, this.#services)] : [order]
     const slackOrder = await findAsync(shownOrders.filter(isReachable), ({ target }) => mayDecideIn(target))
     if (!slackOrder && !(await mayDecideIn(identity))) return undefined
 

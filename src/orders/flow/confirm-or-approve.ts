@@ -23,7 +23,7 @@ import {
   askToConfirm,
   type ConfirmOptions,
   closeCards,
-  closeCopies,
+  closeRequestsInOtherChannels,
   mayDecideAlone,
   needsTypedName,
   openApproval,
@@ -40,7 +40,7 @@ import { refuseIfRemoved } from '../removed-since.ts'
 import { locateOrder, requireRequesterRole } from '../rights.ts'
 import { findNameFault } from '../typed-name.ts'
 import { findDependencies } from '../waiting/dependencies.ts'
-import { findSecondThoughts } from '../waiting/second-thoughts.ts'
+import { findReasonsToAskAgain } from '../waiting/reasons-to-ask-again.ts'
 import { deferAnswer } from '../waiting/wait-clicks.ts'
 import { validApprovals } from './deciders.ts'
 import { withOrderLock } from './order-lock.ts'
@@ -67,7 +67,7 @@ export async function confirmOrApprove(
   const { blockers, overtaken } = await findDependencies(order, services)
   if (blockers.length > 0) return deferAnswer(click, { ...pending, order }, blockers, services)
 
-  const concerns = await findSecondThoughts(pending, services, overtaken)
+  const concerns = await findReasonsToAskAgain(pending, services, overtaken)
   await applyClick(click, pending, services, concerns)
 }
 
@@ -136,8 +136,9 @@ async function askAgain(
     text: isChanged ? strings.common.changedText : strings.common.askedAgainText,
   })
 
-  // Copies of an unchanged plan keep their keys, so leave them at the `waiting` stage, from which they can ask again.
-  await closeCopies(pending, services, buildNotice, isChanged ? CardStage.decided : CardStage.waiting)
+  // If the plan is unchanged, the requests in other channels keep their keys, so leave them at the `waiting` stage,
+  // from which they can ask again.
+  await closeRequestsInOtherChannels(pending, services, buildNotice, isChanged ? CardStage.decided : CardStage.waiting)
   await askToConfirm(order, plan, services, { ...reasons, after: pending })
 }
 
@@ -251,7 +252,7 @@ class ValidClick {
       await carryOutPlan(order, plan, services, agreement)
 
       const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
-      await closeCopies(this.#pending, services, (strings) => ({
+      await closeRequestsInOtherChannels(this.#pending, services, (strings) => ({
         title: titleForReaders(plan, order, strings, services),
         state: 'info',
         text: interpolate(strings.common.approvedBy, { who }),

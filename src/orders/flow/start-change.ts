@@ -17,7 +17,7 @@ import { refuseReplacedGuests, rememberGuests } from '../order-guests.ts'
 import { type AgreedPlan, listPlanChanges } from '../plan-changes.ts'
 import { auditOrder } from '../planning.ts'
 import { refuseUnseenApproval } from '../unseen-approval.ts'
-import { findSecondThoughts } from '../waiting/second-thoughts.ts'
+import { findReasonsToAskAgain } from '../waiting/reasons-to-ask-again.ts'
 
 interface Change {
   order: Order
@@ -68,7 +68,7 @@ async function checkUnconfirmedChange(change: Change, services: DispatchServices
   const { order, pending } = change
 
   if (pending?.kind === 'wait') {
-    const reasons = await findSecondThoughts(pending, services)
+    const reasons = await findReasonsToAskAgain(pending, services)
     // After a long wait, ask even if the change is harmless, because the user no longer expects it.
     const hasWaitedTooLong = reasons.question !== undefined
     if (hasWaitedTooLong || needsConfirmation(change, services)) return { status: 'missing', reasons }
@@ -110,7 +110,7 @@ function needsConfirmation({ order, plan }: Change, services: DispatchServices):
 async function describeFailedBackups(order: Order, services: DispatchServices): Promise<string | undefined> {
   if (!(await hasTriedPrecaution(order, services))) return undefined
 
-  const { remark } = await findSecondThoughts({ order }, services)
+  const { remark } = await findReasonsToAskAgain({ order }, services)
   return remark
 }
 

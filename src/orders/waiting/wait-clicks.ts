@@ -8,7 +8,7 @@ import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { DeferredAnswer, PendingOrder } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
-import { closeCopies } from '../approvals.ts'
+import { closeRequestsInOtherChannels } from '../approvals.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { shortTitle } from '../order-card.ts'
 import { planOrder } from '../planning.ts'
@@ -41,7 +41,7 @@ export async function deferAnswer(
     state: 'info',
     text: interpolate(common.approvedBy, { who }),
   })
-  await closeCopies(question, services, describeAnswer, CardStage.waiting)
+  await closeRequestsInOtherChannels(question, services, describeAnswer, CardStage.waiting)
 }
 
 /**

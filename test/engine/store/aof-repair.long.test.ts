@@ -42,7 +42,7 @@ async function crashRedis(base: 'aof' | 'rdb' = 'aof') {
     warnings,
     base: pathOf(`base.${base}`),
     path: pathOf('incr.aof'),
-    listCopies: () => readdirSync(folder).filter((name) => /damaged-.*Z$/.test(name)),
+    listRequestsInOtherChannels: () => readdirSync(folder).filter((name) => /damaged-.*Z$/.test(name)),
     async restartAndRead(): Promise<unknown> {
       await server.restart()
       const reader = new Redis({ path: server.socketPath })
@@ -65,14 +65,14 @@ describe('the append-only file of the private Redis', () => {
       'an open transaction and zeros': encode('MULTI') + overwrite + zeros,
     }),
   )('is copied aside and repaired if it ends in %s', async ([, end]) => {
-    const { folder, path, warnings, listCopies, restartAndRead } = await crashRedis()
+    const { folder, path, warnings, listRequestsInOtherChannels, restartAndRead } = await crashRedis()
     const intact = readFileSync(path)
     appendFileSync(path, end)
     const damaged = readFileSync(path)
 
     expect(await restartAndRead()).toEqual(['kept', 'kept'])
     expect(readFileSync(path)).toEqual(intact)
-    const copy = join(folder, listCopies()[0]!)
+    const copy = join(folder, listRequestsInOtherChannels()[0]!)
     expect(readFileSync(copy)).toEqual(damaged)
     expect(statSync(copy).mode & 0o777).toBe(0o600)
 
@@ -81,10 +81,10 @@ describe('the append-only file of the private Redis', () => {
   })
 
   test('of an earlier release is repaired before its snapshot is replaced', async () => {
-    const { path, listCopies, restartAndRead } = await crashRedis('rdb')
+    const { path, listRequestsInOtherChannels, restartAndRead } = await crashRedis('rdb')
     appendFileSync(path, zeros)
     expect(await restartAndRead()).toEqual(['kept', 'kept'])
-    expect(listCopies()).toHaveLength(1)
+    expect(listRequestsInOtherChannels()).toHaveLength(1)
   })
 
   test('opens wherever its last write was cut short', async () => {
@@ -99,14 +99,14 @@ describe('the append-only file of the private Redis', () => {
   test.for(Object.entries({ zeros, 'a wrong length': '*2\r\n$3\r\nDEL\r\n$99999\r\na\r\n' }))(
     'stays as it is with %s in the middle, and the command in the error repairs it',
     async ([, damage]) => {
-      const { path, listCopies, restartAndRead } = await crashRedis()
+      const { path, listRequestsInOtherChannels, restartAndRead } = await crashRedis()
       appendFileSync(path, damage + overwrite + zeros)
       const damaged = readFileSync(path)
 
       const message = String(await restartAndRead().catch((error) => error))
       expect(message).toContain(`${path} is damaged at byte`)
       expect(readFileSync(path)).toEqual(damaged)
-      expect(listCopies()).toEqual([])
+      expect(listRequestsInOtherChannels()).toEqual([])
 
       execSync(/cp -p .*/.exec(message)![0], { input: 'y\n' })
       expect(await restartAndRead()).toEqual(['kept', 'kept'])
@@ -127,7 +127,7 @@ describe('the append-only file of the private Redis', () => {
   )
 
   test('is not cut if there is no room for the copy', async () => {
-    const { folder, path, listCopies } = await crashRedis()
+    const { folder, path, listRequestsInOtherChannels } = await crashRedis()
     appendFileSync(path, zeros)
     const damaged = readFileSync(path)
 
@@ -138,6 +138,6 @@ describe('the append-only file of the private Redis', () => {
 
     expect(stdout).toMatch(/refused.*Nothing was cut off/s)
     expect(readFileSync(path)).toEqual(damaged)
-    expect(listCopies()).toEqual([])
+    expect(listRequestsInOtherChannels()).toEqual([])
   })
 })

@@ -28,7 +28,7 @@ const texts = defineTexts({
  * Extra content for the confirmation card. `question` is set if the order has waited too long, and `remark` lists
  * earlier work that didn't succeed. Both are omitted if there is nothing to report.
  */
-export type SecondThoughts = Pick<ConfirmOptions, 'remark' | 'question'>
+export type ReasonsToAskAgain = Pick<ConfirmOptions, 'remark' | 'question'>
 
 /** How long before an order a missed precaution still concerns it. */
 const precautionLeadMs = 5 * 60_000
@@ -41,14 +41,14 @@ type DelayedOrder = Pick<PendingOrder, 'order' | 'waitsFor' | 'questionAt'>
  * @param overtaken The related orders that this one would run ahead of. Only passed when a user has just confirmed or
  *   approved it.
  */
-export async function findSecondThoughts(
+export async function findReasonsToAskAgain(
   pending: DelayedOrder,
   services: DispatchServices,
   overtaken: readonly EarlierWork[] = [],
-): Promise<SecondThoughts> {
+): Promise<ReasonsToAskAgain> {
   const { order, waitsFor = [], questionAt } = pending
   const localized = texts[order.language]
-  const warnings: SecondThoughts = {}
+  const warnings: ReasonsToAskAgain = {}
 
   // Ask again if the order has waited too long for other work, unless it was scheduled with `at:` anyway.
   const hasWaited = waitsFor.length > 0 && order.dueAtMs === undefined
