@@ -89,6 +89,11 @@ test.for([
   expect(await play(manner, lines)).toEqual([])
 })
 
+test('a migration that is confirmed late goes to the node that its question showed', async () => {
+  const lines = 'ct create new1 ubuntu-24.04 start:true; vm migrate new1; vm migrate new1 pve2 local:true'
+  expect(await play('answered late', lines)).toEqual([])
+})
+
 test('a line that waits for a question keeps waiting when a later question is answered', async () => {
   expect(await play('answered late', 'vm shutdown web1; vm start web1; vm stop web1')).toEqual([])
 })

@@ -50,6 +50,8 @@ export function describeState(cluster: SimCluster): string[] {
         .replace(/^((?:shared|nodes\.\w+\.volumes)\..*?)\.\d+: /, '$1: ')
         // Mask dates, Unix times and generated IDs.
         .replace(/\d{4}-\d\d-\d\d[T ][\d:.]+|\b\d{10}\b|(?<=quorum-|backup-)[\w-]{8,}/g, '…')
+        // A job that waited and was then planned differently has the next ID of its order, such as `j-1-r1`.
+        .replace(/(?<=Quorum job …)-r\d+/, '')
         .replace(newVmid, (vmid) => names.get(vmid) ?? 'new'),
     )
     .sort()

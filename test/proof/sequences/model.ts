@@ -104,7 +104,9 @@ async function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: 
       // Find the commands that were typed after this one, but succeeded while its question was open.
       const overtakers =
         command.answerNumber === undefined ? [] : sent.slice(index + 1).filter((later) => succeeded.has(later))
-      const line = overtakers.reduce((text, later) => applyRename(text, later.line), command.line)
+      // A Confirm agrees to the defaults that its question showed, and not to those of a later plan.
+      const agreedLine = [command.line, ...(command.shownDefaults ?? [])].join(' ')
+      const line = overtakers.reduce((text, later) => applyRename(text, later.line), agreedLine)
       const before = listSnapshots(trial.cluster)
       const { message } = await playAlone(trial, line)
       const after = listSnapshots(trial.cluster)

@@ -25,6 +25,7 @@ import type { Action, Message } from '../../../src/core/message.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
+import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
 import { CardStore } from '../../../src/engine/messaging/card-store.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
@@ -133,6 +134,8 @@ export interface Sent {
   answerNumber?: number
   /** Identifies the question that was answered. Cleared once the card no longer shows that question. */
   answeredQuestion?: string
+  /** What the first confirmed question had chosen for the omitted arguments, such as `node:pve2`. */
+  shownDefaults?: string[]
   isCancelled?: boolean
   /** How many more polls the user waits before confirming. */
   ticksToConfirm?: number
@@ -314,9 +317,17 @@ export class Trial {
     sent.answeredQuestion = identifyQuestion(sent)
   }
 
+  async #readDefaults({ card }: Sent): Promise<string[]> {
+    const pending = await new RedisPendingOrders(this.#redis, prefix, this.#site.installation.recordCrypto).find(card)
+    const { defaults = {}, values = {} } = pending?.order ?? {}
+    const chosen = Object.entries(defaults).filter(([name, value]) => value !== undefined && !(name in values))
+    return chosen.map(([name, value]) => `${name}:${value}`)
+  }
+
   /** Presses Confirm, or has the other user press Approve. */
   async agree(sent: Sent): Promise<void> {
     this.#recordAnswer(sent)
+    sent.shownDefaults ??= await this.#readDefaults(sent)
     await this.#press(sent, findAgreeButton(sent)!)
   }
 
