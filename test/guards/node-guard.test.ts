@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
+import { wrapClient } from '../commands/fixtures/read-each-once.ts'
 import { SteppedDrill } from '../features/drills/stepped-drill.ts'
 import { onBattery, textOf } from '../features/power/shutdown/site.ts'
 import { expectHarm } from '../harm.ts'
@@ -249,6 +250,18 @@ describe('resets of other nodes', () => {
     const { error } = await plan('node reboot pve1')
     expect(error?.code).toBe('resets-other-node')
     expect(error?.hint).not.toContain('disarm')
+  })
+
+  test('a refusal that rests on unread votes says so, and does not advise disarming HA', async () => {
+    const { cluster, harness, plan } = await open()
+    const keys = { scsi0: 'Storage:vm-100-disk-0,size=1G' }
+    addGuest(cluster, { vmid: 100, name: 'web', node: 'pve2', state: 'ha', keys })
+    await cluster.clock.advance(60)
+    wrapClient(harness, (name, call) => (name === 'votes' ? () => Promise.reject(new Error('lost')) : call))
+
+    const { error } = await plan('node shutdown pve1')
+    expect(error).toMatchObject({ code: 'node-votes-unread', hint: 'quorum' })
+    expect(error?.says).toMatch(/reset pve2.*votes cannot be read: no usable answer/)
   })
 
   test('the job refuses if a node has failed since the plan', () =>

@@ -18,6 +18,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
   'test/guards/node-guard.test.ts': [
     'node-busy',
     'node-tasks-unread',
+    'node-votes-unread',
     'replica-behind',
     'replicas-need-drain',
     'replication-broken',

@@ -39,6 +39,11 @@ test('a guest with a local disk gets the line that moves it', async () => {
 
   const { outcome } = await site.run('ha group create shop pve1:2,pve2:1 guests:web')
   expect(outcome?.actions?.map(({ line }) => line)).toEqual(['vm disk move 100 scsi0 storage:Storage'])
+
+  wrapClient(site.harness, (name, call) => (name === 'snapshots' ? () => Promise.reject(new Error('lost')) : call))
+  expect(warningsOf(await site.say('ha group set shop nodes:pve1:2,pve3:1')).join()).toMatch(
+    /web would stay down.*its snapshots cannot be read: no usable answer/,
+  )
 })
 
 test('the failover is unknown, with the reason, if the cluster cannot be read', async () => {

@@ -7,7 +7,9 @@
 import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import { type Action, proposalButton } from '../../../core/message.ts'
+import { describeReason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
 import { describePrediction } from '../../guests/prediction.ts'
 import type { ClusterModel } from '../cluster-model.ts'
 import type { MigrationFacts } from '../migration.ts'
@@ -60,6 +62,9 @@ export function describeGaps(
     const unmentionedCommands = repairCommands.filter((line) => !reason.includes(line)).map((line) => `\`${line}\``)
     if (unmentionedCommands.length > 0)
       sentences.push(interpolate(texts.repair, { lines: unmentionedCommands.join(texts.andThen) }))
+    const snapshots = facts.snapshot.migration?.snapshots.get(vmidOfSid(gap.sid))
+    if (gap.code === 'local-disk' && snapshots?.isKnown === false)
+      sentences.push(interpolate(texts.snapshotsUnread, { reason: describeReason(snapshots.reason, language) }))
     if (gap.cause === 'votes') sentences.push(texts.seeVotes)
     notice.warnings.push(sentences.reduce(appendSentence))
 

@@ -42,7 +42,7 @@ export async function previewNodeStop(
   return { tasks, ...ha }
 }
 
-/** @throws UserError `resets-other-node` or `replication-broken` if the job would refuse to take the node down */
+/** @throws UserError if the job would refuse to take the node down */
 export function refuseUnsafeStop({ situation, replicated }: StopPreview, language: Language): void {
   if (!situation) return
   refuseResets(situation, language)
@@ -70,7 +70,7 @@ export async function requireBotOutlivesNode(
 /**
  * Returns the tasks that `node update` would wait for. It moves the guests off each node in turn and then reboots it,
  * so the rule about resets applies as for a shutdown that migrates them.
- * @throws UserError `resets-other-node`
+ * @throws UserError `resets-other-node` or `node-votes-unread`
  */
 export async function previewRollingReboots(
   proxmox: Proxmox,

@@ -6,6 +6,7 @@
  */
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Language } from '../../../core/language.ts'
+import { describeReason } from '../../../core/observed.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { findArming } from '../../ha/arming.ts'
 import { findQuorumObjections } from '../../ha/node-stop.ts'
@@ -45,13 +46,17 @@ function listEndangeredNodes({ node, voters, entries, action }: StopSituation): 
 
 /**
  * @param purpose `update` chooses the advice for `node update`, which can't move guests while HA is disarmed
- * @throws UserError `resets-other-node`
+ * @throws UserError `resets-other-node` or `node-votes-unread`
  */
 export function refuseResets(situation: StopSituation, language: Language, purpose: 'stop' | 'update' = 'stop'): void {
   const endangered = listEndangeredNodes(situation)
   if (endangered.length === 0) return
 
   const { node, entries, policy, voters } = situation
+  const nodes = endangered.join(', ')
+  if (voters.unread)
+    throw nodeGuardError('node-votes-unread', { node, nodes, reason: describeReason(voters.unread, language) })
+
   // Under these two policies, a node that shuts down waits for HA, and so waits forever if HA is disarmed.
   const needsArmedHa = policy === 'freeze' || policy === 'migrate'
   const canDisarm = findArming(entries).state !== 'unknown' && !needsArmedHa
@@ -61,5 +66,5 @@ export function refuseResets(situation: StopSituation, language: Language, purpo
   // If the QDevice's vote is missing or unknown, repairing that is the best way out.
   const qdeviceNote = describeQdevice(voters.qdevice, language)
   const qdevice = qdeviceNote ? `\n${qdeviceNote.text}` : ''
-  throw nodeGuardError('resets-other-node', { node, nodes: endangered.join(', '), qdevice, textCode })
+  throw nodeGuardError('resets-other-node', { node, nodes, qdevice, textCode })
 }

@@ -46,6 +46,10 @@ export const nodeGuardTexts = defineTexts({
         says: 'While {node} reboots the cluster may lose quorum, and HA would then reset {nodes} with all guests there.{qdevice}',
         hint: 'See `quorum`. To install without a reboot: `node update reboot:false`',
       },
+      'node-votes-unread': {
+        says: 'Node {node} stays on: HA would reset {nodes} if quorum were lost, and the votes cannot be read: {reason}',
+        hint: 'quorum',
+      },
       'replication-broken': {
         says: 'Node {node} stays on: the replication of {name} fails or is disabled, so HA would start it from an old replica.',
         hint: 'vm replicate {vmid}',
@@ -98,6 +102,8 @@ export const nodeGuardTexts = defineTexts({
         says: 'Mientras {node} se reinicia el clúster puede perder el quórum, y HA reiniciaría {nodes} con todos sus guests.{qdevice}',
         hint: 'Mira `quorum`. Para instalar sin reiniciar: `node update reboot:false`',
       },
+      'node-votes-unread':
+        'El nodo {node} sigue encendido: HA reiniciaría {nodes} si se perdiera el quórum, y no se pueden leer los votos: {reason}',
       'replication-broken':
         'El nodo {node} sigue encendido: la replicación de {name} falla o está desactivada, así que HA usaría una réplica antigua.',
       'replica-behind':
