@@ -44,7 +44,7 @@ describe('in the whole catalogue', () => {
     const shown = listPaths(
       (entry) => findEffect(entry) === 'approval' || entry.command.alsoNeeds?.includes('approval-for-some-plans'),
     )
-    expect(shown).toEqual(listPaths((entry) => /'destroys'|\bapproval\b.*'(?:access|drill)'/.test(readSource(entry))))
+    expect(shown).toEqual(listPaths((entry) => /'destroys'|'(?:access|drill)-approval'/.test(readSource(entry))))
   })
 
   test('the commands shown for teachers are those that refuse everybody else', () => {
