@@ -28,6 +28,7 @@ import { taskReads, taskWrites } from './calls/task.ts'
 import { usageReads } from './calls/usage.ts'
 import { CapabilityProbe } from './capabilities.ts'
 import { withClusterProof } from './cluster-identity.ts'
+import { correctEndedBackups } from './ended-backups.ts'
 import { PveError, TfaRequired } from './errors/errors.ts'
 import { nodeReads } from './find-nodes.ts'
 import { createAffinityReader } from './ha-affinities.ts'
@@ -193,7 +194,8 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     const listed = await clusterCalls.resources(callOptions)
     const readStatus = () => nodeCalls.clusterStatus(callOptions)
     const completed = await addUnlistedMembers(listed, options.nodes?.names ?? 'unknown', readStatus)
-    return missingStatistics.fill(completed, callOptions)
+    const filled = await missingStatistics.fill(completed, callOptions)
+    return correctEndedBackups(client, filled, callOptions)
   }
 
   const reads = {
