@@ -20,7 +20,7 @@ import type { SocketMode } from './socket-mode.ts'
 import type { ApiCall, Transcript } from './transcript.ts'
 import type { Triggers } from './triggers.ts'
 import { validationAnswer } from './validate.ts'
-import { BOT_TOKEN, type Workspace } from './workspace.ts'
+import { BOT_TOKEN, FORWARDING_TOKENS, type Workspace } from './workspace.ts'
 
 export interface WebApiParts {
   workspace: Workspace
@@ -96,7 +96,8 @@ export function createWebApi(parts: WebApiParts) {
 
   /** Sends a call to emulate. Swaps in emulate's trigger ID, and makes the URLs in the response point to our server. */
   async function forward(method: string, args: Fields): Promise<Fields> {
-    const headers = { 'content-type': 'application/json', authorization: `Bearer ${BOT_TOKEN}` }
+    const token = FORWARDING_TOKENS[transcript.calls.length % FORWARDING_TOKENS.length]
+    const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` }
     const trigger_id = args.trigger_id && (await parts.triggers.exchange(String(args.trigger_id)))
     const init = { method: 'POST', headers, body: JSON.stringify({ ...args, trigger_id }) }
     const response = await fetch(`${workspace.url}/api/${method}`, init)

@@ -41,6 +41,11 @@ export const APP_ID = 'A0QUORUM0'
 export const BOT_ID = 'B0QUORUM0'
 export const BOT_USER_ID = 'U0QUORUM0'
 export const BOT_TOKEN = 'xoxb-stand-in-bot'
+/**
+ * The tokens with which the bot's calls reach emulate in turn. Emulate imitates GitHub's limit of 5,000 calls an hour
+ * for each token, even as Slack, which has no such limit. A whole run of the access sweep makes more calls than that.
+ */
+export const FORWARDING_TOKENS = Array.from({ length: 10 }, (_, index) => `${BOT_TOKEN}-${index}`)
 /** A bot token with all scopes for the server's own calls, so that tests of missing scopes don't affect those calls. */
 const INTERNAL_TOKEN = 'xoxb-stand-in-own'
 const TEAM_DOMAIN = 'quorum'
@@ -73,7 +78,13 @@ function seed(options: WorkspaceOptions) {
         { ...bot, client_id: 'c', client_secret: 's', name: 'Quorum', bot_name: 'quorum', redirect_uris: [] },
       ],
       tokens: [
-        { ...bot, token: BOT_TOKEN, type: 'bot', user_id: BOT_USER_ID, scopes: options.scopes },
+        ...[BOT_TOKEN, ...FORWARDING_TOKENS].map((token) => ({
+          ...bot,
+          token,
+          type: 'bot',
+          user_id: BOT_USER_ID,
+          scopes: options.scopes,
+        })),
         { ...bot, token: INTERNAL_TOKEN, type: 'bot', user_id: BOT_USER_ID },
         ...['admin', ...options.users.map(({ name }) => name)].map((name) => ({ token: `xoxp-${name}`, user: name })),
       ],
