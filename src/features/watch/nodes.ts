@@ -222,8 +222,10 @@ class NodeComparison {
     if (from === undefined || from === to) return
 
     const at = collector.managerTime
-    // HA has no "fenced" state. We know that fencing is complete when the node leaves the `fence` state.
-    if (from === 'fence') {
+    // HA has no "fenced" state. We know that fencing is complete when the node leaves the `fence` state. If the node
+    // came back while the manager was dead, that is old news, and would begin a problem that no `node.back` ends.
+    const isAlreadyBack = this.#previous.isOnline && this.#status.isOnline
+    if (from === 'fence' && !isAlreadyBack) {
       node.wasOnline = true
       collector.report('node.fenced', name, { node: name, planned: node.planned }, at)
     }
