@@ -19,13 +19,14 @@ import type { Scenario } from '../scenario.ts'
 export const outages: Scenario = {
   name: 'outages',
   what: 'Nodes lose power or network at random, and Quorum is stopped',
-  // The short run includes five seeds for special situations. In 14 and 668, a node resets itself and rejoins the
+  // The short run includes seven seeds for special situations. In 14 and 668, a node resets itself and rejoins the
   // quorum before any poll has seen it missing. In 35, a node fails a minute after quorum was lost. In 862, a guest
   // runs on a disconnected node between two downtimes. In 299, a downtime that began while Quorum was stopped is
-  // copied to a later incident.
+  // copied to a later incident. In 512, a guest runs without quorum while Quorum is stopped. In 586, HA ends the
+  // fencing of a node that is already back.
   cases: async ({ short }) =>
     short
-      ? ['seeds 1 to 2', 'seeds 14 to 14', 'seeds 35 to 35', 'seeds 299 to 299', 'seeds 668 to 668', 'seeds 862 to 862']
+      ? ['seeds 1 to 2', ...[14, 35, 299, 512, 586, 668, 862].map((seed) => `seeds ${seed} to ${seed}`)]
       : Array.from({ length: 20 }, (_, i) => `seeds ${i * 50 + 1} to ${i * 50 + 50}`),
   async run(name) {
     const [first = 0, last = 0] = name.match(/\d+/g)!.map(Number)

@@ -9,6 +9,7 @@ import { defineTexts, interpolate, type Locale } from '../../../core/language.ts
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import type { UncertainPeriod } from '../../watch/monitoring-gap.ts'
 import type { AffectedGuest, Incident, TimeSpan } from '../incidents.ts'
+import { isClusterOutage } from '../outage.ts'
 import { msBetween } from '../timeline.ts'
 
 const en = {
@@ -93,6 +94,11 @@ export function describeUnseenBeginning(incident: Incident, locale: Locale): str
   return interpolate(texts[locale.language].began, { range: describeMoment(incident.openedAt, incident, locale) })
 }
 
+interface DurationRange {
+  leastSeconds: number
+  mostSeconds: number
+}
+
 /**
  * Formats the `seconds` that were measured in all of the periods together, as `5 min` or, if the beginning or end of
  * any is uncertain, as `5 min – 3 h 5 min`.
@@ -104,21 +110,43 @@ export function formatSpan(
   incident: History,
   doubtfulPeriods: readonly TimeSpan[] = [],
 ): string {
+  const range = measureRange(seconds, periods, incident)
+  for (const { at, over = at } of doubtfulPeriods)
+    range.mostSeconds += (Date.parse(over) - findEarliestMs(at, incident)) / 1000
+  return formatRange(range)
+}
+
+export function formatGuestDowntime(guest: AffectedGuest, incident: Incident): string {
+  const { downSeconds = 0, downSince = incident.openedAt, downtimes = [{ at: downSince }] } = guest
+  const range = measureRange(downSeconds, downtimes, incident)
+  if (!isClusterOutage(incident)) return formatRange(range)
+
+  // A guest can run for a while on a node without quorum, until that node resets itself. In a gap, nobody saw that.
+  const watchedSeconds = Math.max(0, downSeconds - countUnwatchedSeconds(downtimes, incident))
+  return formatRange({ ...range, leastSeconds: Math.min(range.leastSeconds, watchedSeconds) })
+}
+
+/** Widens the measured `seconds` by the uncertainty of each period's beginning and end. */
+function measureRange(seconds: number, periods: readonly TimeSpan[], incident: History): DurationRange {
   let leastSeconds = seconds
   let mostSeconds = seconds
   for (const { at, over } of periods) {
     mostSeconds += findUncertainSeconds(at, incident)
     if (over !== undefined) leastSeconds -= Math.min(findUncertainSeconds(over, incident), msBetween(at, over) / 1000)
   }
-  for (const { at, over = at } of doubtfulPeriods)
-    mostSeconds += (Date.parse(over) - findEarliestMs(at, incident)) / 1000
+  return { leastSeconds, mostSeconds }
+}
 
+/** Returns how much of the periods lies in the incident's gaps. A period without an end counts as empty. */
+function countUnwatchedSeconds(periods: readonly TimeSpan[], { gaps = [] }: History): number {
+  const overlapsMs = periods.flatMap(({ at, over = at }) =>
+    gaps.map(({ fromMs, untilMs }) => Math.min(untilMs, Date.parse(over)) - Math.max(fromMs, Date.parse(at))),
+  )
+  return overlapsMs.filter((ms) => ms > 0).reduce((sum, ms) => sum + ms, 0) / 1000
+}
+
+function formatRange({ leastSeconds, mostSeconds }: DurationRange): string {
   const shortest = formatDuration(leastSeconds)
   const longest = formatDuration(mostSeconds)
   return shortest === longest ? shortest : `${shortest} – ${longest}`
-}
-
-export function formatGuestDowntime(guest: AffectedGuest, incident: Incident): string {
-  const { downSeconds = 0, downSince = incident.openedAt, downtimes = [{ at: downSince }] } = guest
-  return formatSpan(downSeconds, downtimes, incident)
 }
