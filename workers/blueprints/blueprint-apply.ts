@@ -105,7 +105,7 @@ async function applyPart(context: Context, part: Part, index: number): Promise<'
   return { warnings: outcome.warnings ?? [] }
 }
 
-/** @throws UserError if the result of one of these parts is gone */
+/** @throws UserError if something that one of these parts has created no longer exists */
 async function requireExisting(proxmox: Proxmox, parts: readonly Part[]): Promise<'exist'> {
   for (const part of parts) {
     if (!(await existsAlready(proxmox, part))) throw new UserError('not-there-after', { what: part.title })

@@ -85,7 +85,7 @@ export default defineWorker({
   leftovers: describeCreationLeftovers,
 })
 
-/** Looks up the settings that the payload leaves open. */
+/** Adds Proxmox's version to the payload, and the drivers image, storage type and bridge if it doesn't name them. */
 async function completeSpec(context: Context): Promise<VmSpec> {
   const { payload, proxmox } = context
 

@@ -53,7 +53,7 @@ export default defineWorker({
   },
 })
 
-/** Returns whether the storage is gone. Throws `storage-other` if its name now belongs to a different storage. */
+/** Returns whether the storage has been removed. Throws `storage-other` if its name now belongs to another storage. */
 async function isStorageRemoved({ payload, proxmox }: Context): Promise<boolean> {
   const { id, type, params } = payload
   if (params) return !(await isStorageThere(proxmox, { id, type, params }))

@@ -338,7 +338,7 @@ function chooseEphemeralEdit(card: ShownCard): EditChoice {
 
 /** Chooses for a card that was moved to a direct message, because the bot may not post in its channel. */
 function chooseMovedEdit(card: ShownCard): EditChoice {
-  // A queued order may only now ask for approval, where no approver can see it.
+  // An order that was queued can begin to ask for approval later, and no approver can see this direct message.
   const mayAskForApproval = card.message.state === 'waiting' && isAnswer(card)
   return { kind: mayAskForApproval ? 'check-approval' : 'update' }
 }

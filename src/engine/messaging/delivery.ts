@@ -249,7 +249,7 @@ class Delivery {
   }
 
   /**
-   * Handles a card whose message can't be edited or posted. A result whose message is gone (deleted, for example) is
+   * Handles a card whose message can't be edited or posted. If the message of a result no longer exists, the result is
    * posted again. We give up on progress updates and on rejected posts.
    */
   async #repostOrGiveUp(card: StoredCard, reason: string): Promise<void> {

@@ -79,7 +79,7 @@ async function checkUnconfirmedChange(change: Change, services: DispatchServices
   return { status: 'missing', reasons: { remark: await describeFailedBackups(order, services) } }
 }
 
-/** Decides whether the requester's click on an offer is enough for the plan as it is now. */
+/** Decides whether the click that accepted the plan for a free-text sentence also confirms the current plan. */
 async function checkAcceptedOffer(
   change: Change,
   agreedPlan: AgreedPlan,

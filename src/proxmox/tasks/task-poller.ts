@@ -85,6 +85,7 @@ const noSuchTask = /no such task|unable to parse/
  */
 const extraListRows = 50
 
+/** Runs a polling round if the caller has passed no `supervise`. A failed round ends no task, and the next follows. */
 const ignoreFailure = (round: () => Promise<void>): Promise<void> => round().catch(() => {})
 
 export class TaskPoller {

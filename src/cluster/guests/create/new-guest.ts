@@ -101,7 +101,7 @@ interface Location {
   iso: Iso | undefined
   /** The memory and storage that the guest will use. Later plans count them even before the guest exists. */
   placement: GuestPlacement
-  /** The drawbacks of this location. */
+  /** Warnings about the node and storage that the guest would be created on. */
   warnings: string[]
 }
 
