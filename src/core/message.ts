@@ -301,7 +301,25 @@ export interface Action {
    * seen.
    */
   plan?: string
+  /** Highlights the button. A card has one highlighted button. */
   style?: 'primary' | 'danger'
+  /**
+   * Who the button is for. A chat that knows its reader hides the button from everybody else. It grants nothing,
+   * because each click is checked anyway. If omitted, it is for everybody whose role allows its command.
+   */
+  offeredTo?: ButtonUsers
+}
+
+/** The users of a button, who must meet every condition that is set. */
+export interface ButtonUsers {
+  /** The lowest role that can use the button, if that isn't the role of its command. */
+  role?: Role
+  /** Users with this role or a higher one have no use for the button, such as admins for "Ask an admin". */
+  below?: Role
+  /** The identity of the only user, such as the recipient of a handover. */
+  user?: string
+  /** The identity of a user who has no use for the button, such as an incident's owner for "Take over". */
+  except?: string
 }
 
 export interface Form {
