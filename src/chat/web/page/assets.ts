@@ -28,6 +28,9 @@ export type ClusterKind = 'none' | 'lab' | 'real'
 /** The modules in `src/core/` that the page imports, served as `/core/NAME`. They have no runtime imports. */
 const coreScripts = ['cards/replies.js', 'job-id.js', 'message.js', 'table.js']
 
+/** The stylesheets that are served together as `/page.css`. Later ones override earlier ones. */
+const pageStyles = ['base.css', 'card.css', 'page.css']
+
 const courseStyles = ['course/lesson.css', 'course/teacher.css']
 
 const moduleFolder = dirname(fileURLToPath(import.meta.url))
@@ -76,10 +79,10 @@ export function pageAssets({
   const hasPanel = cluster !== 'none' || course !== 'off'
   const assets = new Map<string, Asset>([
     ['/', { body: Buffer.from(html), type: 'text/html; charset=utf-8' }],
-    ['/page.css', readAsset(join(sourceFolder, 'page.css'), 'text/css; charset=utf-8')],
+    ['/page.css', readStyles(pageStyles)],
     ['/page/icon.svg', readAsset(join(sourceFolder, 'icon.svg'), 'image/svg+xml')],
   ])
-  for (const name of styles) assets.set(`/page/${name}`, readAsset(join(sourceFolder, name), 'text/css; charset=utf-8'))
+  for (const name of styles) assets.set(`/page/${name}`, readStyles([name]))
 
   // Add the scripts: the page's own (for enabled features only), those it imports from `core/`, and the libraries.
   const usedScripts = listScripts()
@@ -128,6 +131,11 @@ function withoutComments({ body, type }: Asset): Asset {
  */
 function withServedCorePaths({ body, type }: Asset): Asset {
   return { body: Buffer.from(body.toString().replaceAll('../../../core/', '../core/')), type }
+}
+
+function readStyles(names: string[]): Asset {
+  const body = Buffer.concat(names.map((name) => readFileSync(join(sourceFolder, name))))
+  return { body, type: 'text/css; charset=utf-8' }
 }
 
 function readAsset(path: string, type: string): Asset {
