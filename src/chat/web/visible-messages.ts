@@ -11,6 +11,8 @@ export interface ReadPorts extends ReaderPorts {
   nameOf?(identity: string): string | undefined
   /** Returns the message with its private image filled in. Private images are stored separately from messages. */
   insertPicture?(message: Message): Promise<Message>
+  /** Returns the message with the buttons that this user sees. `identity` is `undefined` without sign-in. */
+  chooseButtons?(stored: StoredMessage, identity: string | undefined): Promise<Message>
 }
 
 interface VisibleChanges {
@@ -41,7 +43,7 @@ export async function readVisible(
   const messages: ChatMessage[] = []
   const withdrawn: string[] = []
   for (const stored of changed) {
-    if (await reader.mayRead(stored)) messages.push(await present({ ...stored, channel }, ports))
+    if (await reader.mayRead(stored)) messages.push(await present({ ...stored, channel }, identity, ports))
     else if (await wasReadable(stored, reader)) withdrawn.push(stored.id)
   }
   return { messages, withdrawn, log: reader.log, seq: changed.at(-1)?.seq ?? seq }
@@ -58,8 +60,12 @@ const wasReadable = async ({ onlyTo, ...stored }: StoredMessage, reader: Reader)
   onlyTo !== undefined && stored.revision > 1 && reader.mayRead(stored)
 
 /** Converts a stored message to the form that the API returns. */
-async function present(stored: StoredMessage, { nameOf, insertPicture }: ReadPorts): Promise<ChatMessage> {
+async function present(stored: StoredMessage, identity: string | undefined, ports: ReadPorts): Promise<ChatMessage> {
+  const { nameOf, insertPicture, chooseButtons } = ports
   const { onlyTo, audience: _audience, typedIn: _typedIn, ...listed } = stored
+  if (chooseButtons) listed.message = await chooseButtons(stored, identity)
+  listed.message = withoutButtonUsers(listed.message)
+
   const { image } = listed.message
   // Strip `onlyTo` except on private images. Without sign-in only the page knows who is reading, so it needs the field
   // to decide whether to show the image.
@@ -69,4 +75,10 @@ async function present(stored: StoredMessage, { nameOf, insertPicture }: ReadPor
   if (authorName !== undefined) shown.authorName = authorName
   if (insertPicture && image) shown.message = await insertPicture(shown.message)
   return shown
+}
+
+/** Removes `offeredTo` from the buttons, because it names accounts that the reader may not know of. */
+function withoutButtonUsers(message: Message): Message {
+  if (!message.actions) return message
+  return { ...message, actions: message.actions.map(({ offeredTo: _offeredTo, ...action }) => action) }
 }
