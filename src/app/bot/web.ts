@@ -24,6 +24,7 @@ import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import type { ClassKeys } from '../classroom/admission.ts'
+import type { DialogForms } from '../classroom/dialogs.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining, withStudentChannels } from '../classroom/web-ports.ts'
 import { listWebChannels } from '../cluster-channels.ts'
@@ -46,6 +47,7 @@ export async function openWeb(parts: {
   readers: Readers
   /** The services for autocompletion and the side panel. */
   services: DispatchServices
+  forms?: DialogForms
   inbox: Inbox
   ends: AuditedJobEnds
   deliver: (sender: ChatSender) => void

@@ -246,6 +246,7 @@ const labels: Wordings = {
   'top:guest': ['Guest or node', 'Guest o nodo'],
   'vm key:key': ['Key', 'Tecla'],
   'vm rollback:name': ['Snapshot', 'Snapshot'],
+  'vm set:notes': ['Notes', 'Notas'],
   'vm snapshot:memory': ['Include memory', 'Incluir la memoria'],
   'why:guest': ['Guest or node', 'Guest o nodo'],
 }

@@ -2,13 +2,15 @@
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
-import type { Click } from './api.ts'
+import type { Click, Speaker } from './api.ts'
 import { type Strings, stringsByLanguage } from './texts.ts'
 import type { ApiError } from './wire.ts'
 
 export interface Page {
   strings: Strings
   language: Language
+  /** On whose behalf a component sends requests of its own. If omitted, it sends none. */
+  speaker?: Speaker | undefined
   /** The open channel. */
   channel: string
   /** The student's name, which their account ID doesn't show. Only set in a student's private channel. */
