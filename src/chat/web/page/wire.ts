@@ -9,6 +9,24 @@ export type ChatMessage = Omit<ListedMessage, 'at'> & {
   authorName?: string
 }
 
+/** The response of `GET /api/history`. */
+export interface History {
+  /**
+   * A `part` is a page or a thread, and `changes` continue what the client has. `lost` is the newest page of a channel
+   * that no longer has the client's messages.
+   */
+  kind: 'part' | 'changes' | 'lost'
+  messages: ChatMessage[]
+  /** The time (ISO 8601) from which a page has every message. Omitted if there are no earlier ones. */
+  from?: string
+  /** Among `changes`, the IDs of the cards that have become private to somebody else. */
+  withdrawn?: string[]
+  /** The log that was read. Each has its own sequence numbers. */
+  log: string
+  /** The sequence number after which to follow the event stream. */
+  seq: number
+}
+
 /** A channel. `at` is the post time (ISO 8601) of its newest non-private message, if it has one. */
 export interface ListedChannel {
   name: string
