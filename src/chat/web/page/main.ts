@@ -17,7 +17,7 @@ import type { Room } from './course/parts.ts'
 import { ErrorPart } from './error-part.ts'
 import { type Channel, useChannel } from './hooks/use-channel.ts'
 import { useClusterPanel } from './hooks/use-cluster-panel.ts'
-import { useCourse } from './hooks/use-course.ts'
+import { courseKind, useCourse } from './hooks/use-course.ts'
 import { useUnread } from './hooks/use-unread.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
@@ -51,7 +51,7 @@ function Root(): VNode {
   return html`<${App} onSignedOut=${setSignedOutLanguage} />`
 }
 
-function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode {
+function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode | null {
   // The user's preferences, the open channel and its live messages.
   const [settings, updateSettings] = useSettings()
   const { user, language, theme, history } = settings
@@ -95,6 +95,7 @@ function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode 
     () => ({
       strings: stringsByLanguage[language],
       language,
+      speaker,
       channel,
       studentName: isPractice ? course.name : undefined,
       async act(click) {
@@ -151,9 +152,12 @@ function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode 
       sentLineCount=${sentLineCount} />`
   }, [route, allThreads, chat.link, chat.firstUnread, starters, summary, sentLineCount])
 
+  // In `quorum class` every channel is a room, whose title and panel come with the course.
+  if (courseKind === 'class' && !course) return null
+
   // Choose the layout. `tabs` has the label of each tab that is available, and we fall back to the chat for any other.
   const hasCluster = panel.view !== undefined
-  const hasLab = hasCluster && panel.isSimulated
+  const hasLab = panel.isSimulated
   const tabs = { panel: room?.tab, chat: strings.chat, cluster: hasCluster && strings.cluster }
   const tab = route.tab && tabs[route.tab] ? route.tab : 'chat'
   const classes = [
