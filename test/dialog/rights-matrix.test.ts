@@ -121,6 +121,9 @@ describe('the web chat', () => {
         find: async (_, id) => ({ id, author: 'quorum', message: { title: 'A card', state: 'info' } }),
         after: async () => [],
         newest: async () => [],
+        outline: async () => ({ seq: 0, links: new Map(), recentIds: [] }),
+        read: async () => [],
+        posted: async () => ({ messages: [], fromMs: undefined }),
         exists: async () => true,
         listen: () => () => {},
       },
@@ -159,6 +162,7 @@ describe('the web chat', () => {
     ['/api/messages?channel=general', undefined],
     ['/api/complete?user=root&channel=general&text=v', undefined],
     ['/api/stream?channel=general', undefined],
+    ['/api/history?channel=general', undefined],
     ['/api/me', undefined],
   ] as const
   const attacks: [name: string, headers: Record<string, string>, status: number, code: string][] = [

@@ -28,6 +28,22 @@ const channel = z
   .regex(/^(?:web:)?(?:[\p{L}\p{N}_.-]{1,64}|@[\p{L}\p{N}_.@-]{1,64})$/u, 'must be 1 to 64 letters, digits or ._-')
   .transform(withoutWeb)
 
+const seq = z.number().int().min(0)
+const resume = z.object({
+  log: z.string(),
+  seq,
+  known: z.object({ id: z.string().max(maxIdLength), seq, at: z.string() }),
+})
+
+/** Parses a query parameter that holds JSON. Anything else is returned as it is, for the schema to reject. */
+function parseJsonOrKeep(text: unknown): unknown {
+  try {
+    return JSON.parse(String(text))
+  } catch {
+    return text
+  }
+}
+
 /**
  * The request schemas. User and channel names are accepted with or without the `web:` prefix. After parsing, a user
  * always has the prefix and a channel doesn't.
@@ -48,6 +64,12 @@ export const requests = {
     values: z.record(z.string().max(64), z.union([z.string().max(4000), z.number(), z.boolean()])).optional(),
   }),
   list: z.object({ channel, after: z.coerce.number().int().min(0).default(0) }),
+  history: z.object({
+    channel,
+    before: z.iso.datetime().optional(),
+    thread: z.string().optional(),
+    resume: z.preprocess(parseJsonOrKeep, resume).optional(),
+  }),
   completion: z.object({ user: identity, channel, text: z.string().max(4000) }),
 }
 

@@ -1,4 +1,4 @@
-/** Lists the messages of a web chat channel that a user may read. Used by the message list and the event stream. */
+/** Lists the messages of a web chat channel that a user may read. Used by the lists and the event stream. */
 import type { Message, StoredMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import type { ChatMessage } from './page/wire.ts'
@@ -36,17 +36,33 @@ export async function readVisible(
   seq: number,
   ports: ReadPorts,
 ): Promise<VisibleChanges> {
+  const reader = await requireReader(identity, channel, ports)
+  const changed = await ports.channels.after(reader.log, seq)
+  const messages = await listReadable(changed, { reader, identity, channel }, ports)
+
+  const withdrawn: string[] = []
+  for (const stored of changed) if (await isWithdrawn(stored, reader)) withdrawn.push(stored.id)
+  return { messages, withdrawn, log: reader.log, seq: changed.at(-1)?.seq ?? seq }
+}
+
+/** @throws ApiFault `no-role` if the user has no role in the channel and hasn't typed there */
+export async function requireReader(identity: string | undefined, channel: string, ports: ReadPorts): Promise<Reader> {
   const reader = await openReader(identity, channel, ports)
   if (identity !== undefined && !(await mayOpen(reader, ports))) throw new ApiFault('no-role', { identity, channel })
+  return reader
+}
 
-  const changed = await ports.channels.after(reader.log, seq)
-  const messages: ChatMessage[] = []
-  const withdrawn: string[] = []
-  for (const stored of changed) {
-    if (await reader.mayRead(stored)) messages.push(await present({ ...stored, channel }, identity, ports))
-    else if (await wasReadable(stored, reader)) withdrawn.push(stored.id)
+/** Returns those of the messages that the user may read, in the form that the API returns. */
+export async function listReadable(
+  messages: readonly StoredMessage[],
+  { reader, identity, channel }: { reader: Reader; identity: string | undefined; channel: string },
+  ports: ReadPorts,
+): Promise<ChatMessage[]> {
+  const readable: ChatMessage[] = []
+  for (const stored of messages) {
+    if (await reader.mayRead(stored)) readable.push(await present({ ...stored, channel }, identity, ports))
   }
-  return { messages, withdrawn, log: reader.log, seq: changed.at(-1)?.seq ?? seq }
+  return readable
 }
 
 async function mayOpen({ standing, log, mayRead }: Reader, { channels }: ReadPorts): Promise<boolean> {
@@ -56,8 +72,11 @@ async function mayOpen({ standing, log, mayRead }: Reader, { channels }: ReadPor
   return isReadable.includes(true)
 }
 
-const wasReadable = async ({ onlyTo, ...stored }: StoredMessage, reader: Reader): Promise<boolean> =>
-  onlyTo !== undefined && stored.revision > 1 && reader.mayRead(stored)
+async function isWithdrawn(stored: StoredMessage, reader: Reader): Promise<boolean> {
+  const { onlyTo, ...shared } = stored
+  if (onlyTo === undefined || stored.revision === 1) return false
+  return !(await reader.mayRead(stored)) && reader.mayRead(shared)
+}
 
 /** Converts a stored message to the form that the API returns. */
 async function present(stored: StoredMessage, identity: string | undefined, ports: ReadPorts): Promise<ChatMessage> {

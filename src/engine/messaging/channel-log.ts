@@ -12,11 +12,12 @@
 
 import type { MessageEntry, StoredMessage } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
-import { channelKeys, channelListKey, type MessageBody } from '../store/channel-keys.ts'
+import { channelIndexKeys, channelKeys, channelListKey, type MessageBody } from '../store/channel-keys.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
+import { ChannelIndex, type ChannelOutline, encodeLinks } from './channel-index.ts'
 import { HeldMessages } from './held-messages.ts'
 
 const maxMessages = 2000
@@ -30,8 +31,8 @@ const keepForSeconds = 90 * 24 * 3600
  * After a data loss, the numbers continue from the timestamp of the loss, because readers have seen higher numbers than
  * Redis remembers. `lowestSeq` does the same for readers who have seen held messages.
  *
- * KEYS: counter, order, bodies, revisions, times, channels, loss. ARGV: id, body, maxMessages, now, channel, signedNow,
- * keepForSeconds, lowestSeq, maxListed (empty for no limit).
+ * KEYS: counter, order, bodies, revisions, times, channels, loss, posted, links. ARGV: id, body, maxMessages, now,
+ * channel, signedNow, keepForSeconds, lowestSeq, maxListed (empty for no limit), links (empty for none).
  */
 const writeScript = `${lossTimeLua}
 local isListed = redis.call('HEXISTS', KEYS[6], ARGV[5]) == 1
@@ -44,31 +45,47 @@ redis.call('HINCRBY', KEYS[4], ARGV[1], 1)
 redis.call('ZADD', KEYS[2], seq, ARGV[1])
 local isNew = redis.call('HSETNX', KEYS[5], ARGV[1], ARGV[4]) == 1
 if isNew or not isListed then redis.call('HSET', KEYS[6], ARGV[5], ARGV[6]) end
+redis.call('ZADD', KEYS[8], redis.call('HGET', KEYS[5], ARGV[1]), ARGV[1])
+if ARGV[10] == '' then redis.call('HDEL', KEYS[9], ARGV[1]) else redis.call('HSET', KEYS[9], ARGV[1], ARGV[10]) end
 local old = redis.call('ZRANGE', KEYS[2], 0, -1 - tonumber(ARGV[3]))
 for _, id in ipairs(old) do
   redis.call('ZREM', KEYS[2], id)
   redis.call('HDEL', KEYS[3], id)
   redis.call('HDEL', KEYS[4], id)
   redis.call('HDEL', KEYS[5], id)
+  redis.call('ZREM', KEYS[8], id)
+  redis.call('HDEL', KEYS[9], id)
 end
-for i = 1, 5 do redis.call('EXPIRE', KEYS[i], ARGV[7]) end
+for _, i in ipairs({1, 2, 3, 4, 5, 8, 9}) do redis.call('EXPIRE', KEYS[i], ARGV[7]) end
 return seq`
 
 /**
- * Returns the latest `limit` messages after a sequence number as a flat list, newest first, with `id, seq, revision,
- * body, time` for each message. KEYS: order, bodies, revisions, times. ARGV: afterSeq, limit.
+ * Defines `readRows`, which returns the messages that exist as a flat list, with `id, seq, revision, body, time` for
+ * each. KEYS: order, bodies, revisions, times.
  */
-const readScript = `
-local rows = redis.call('ZREVRANGEBYSCORE', KEYS[1], '+inf', '(' .. ARGV[1], 'WITHSCORES', 'LIMIT', 0, ARGV[2])
-local out = {}
-for i = 1, #rows, 2 do
-  out[#out + 1] = rows[i]
-  out[#out + 1] = rows[i + 1]
-  out[#out + 1] = redis.call('HGET', KEYS[3], rows[i])
-  out[#out + 1] = redis.call('HGET', KEYS[2], rows[i])
-  out[#out + 1] = redis.call('HGET', KEYS[4], rows[i])
-end
-return out`
+const readRowsLua = `
+local function readRows(ids)
+  local out = {}
+  for _, id in ipairs(ids) do
+    local seq = redis.call('ZSCORE', KEYS[1], id)
+    if seq then
+      out[#out + 1] = id
+      out[#out + 1] = seq
+      out[#out + 1] = redis.call('HGET', KEYS[3], id)
+      out[#out + 1] = redis.call('HGET', KEYS[2], id)
+      out[#out + 1] = redis.call('HGET', KEYS[4], id)
+    end
+  end
+  return out
+end`
+
+/** Returns the latest `limit` messages after a sequence number. ARGV: afterSeq, limit. */
+const readAfterScript = `${readRowsLua}
+return readRows(redis.call('ZREVRANGEBYSCORE', KEYS[1], '+inf', '(' .. ARGV[1], 'LIMIT', 0, ARGV[2]))`
+
+/** Returns the messages whose IDs are in ARGV. */
+const readByIdScript = `${readRowsLua}
+return readRows(ARGV)`
 
 /**
  * Returns the channel's sequence counter, or nil if the channel is listed but its messages are missing. KEYS: counter,
@@ -81,7 +98,7 @@ return redis.call('GET', KEYS[1])`
 /** Removes a channel from the list if its messages have expired. KEYS: order, channels. ARGV: channel. */
 const unlistScript = `if redis.call('EXISTS', KEYS[1]) == 0 then return redis.call('HDEL', KEYS[2], ARGV[1]) end`
 
-/** How many values `readScript` returns for each message. */
+/** How many values `readRows` returns for each message. */
 const valuesPerMessage = 5
 
 export class ChannelLog {
@@ -92,6 +109,7 @@ export class ChannelLog {
   readonly #track: TrackRecord
   readonly #now: () => number
   readonly #held: HeldMessages
+  readonly #index: ChannelIndex
   readonly #listeners = new Map<string, Set<() => void>>()
 
   /** @param subscriber A separate connection, because Redis doesn't accept other commands on a subscribed one. */
@@ -110,6 +128,7 @@ export class ChannelLog {
     this.#redis = redis
     this.#subscriber = subscriber
     this.#prefix = prefix
+    this.#index = new ChannelIndex(redis, prefix)
 
     this.#subscriber.subscribe(`${prefix}:chan`).catch(() => {})
     const notify = (name: string): void => {
@@ -152,13 +171,14 @@ export class ChannelLog {
 
   async #write(channel: string, entry: MessageEntry, now: number, maxListed: number | undefined) {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
+    const { posted, links } = channelIndexKeys(this.#prefix, channel)
     const { id, ...body } = entry
     const signedBody = this.#recordCrypto.wrap('message', `${channel}/${id}`, body)
     const signedNow = this.#recordCrypto.wrap('channel', channel, now)
 
-    const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix)]
+    const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix), posted, links]
     const args = [id, signedBody, maxMessages, now, channel, signedNow, keepForSeconds, this.#held.lowestFreeSeq]
-    const seq = await this.#redis.eval(writeScript, keys.length, ...keys, ...args, maxListed ?? '')
+    const seq = await this.#redis.eval(writeScript, keys.length, ...keys, ...args, maxListed ?? '', encodeLinks(entry))
     if (seq === -1) return 'full'
 
     const isChanged = seq !== 0
@@ -212,19 +232,65 @@ export class ChannelLog {
 
   /** Returns the latest state of each message that was added or edited after `seq`, oldest change first. */
   async after(channel: string, seq: number): Promise<StoredMessage[]> {
-    const held = this.#held.list().filter((message) => message.channel === channel)
-    if (held.length === 0) return this.#readStored(channel, seq)
+    const stored = await this.#unlessFailing(channel, this.#readStored(channel, seq), [])
+    return this.#withHeld(channel, stored, (message) => message.seq > seq)
+  }
 
-    // Redis is probably down. If it can't be read, return just the held messages, which tell the user about the
-    // failure.
-    const stored = await bestEffort(this.#readStored(channel, seq), 'the held messages say that Redis fails', [])
-    const unstored = held.filter((message) => message.seq > seq && !stored.some(({ id }) => id === message.id))
+  /** Returns those of the messages that exist, oldest change first. */
+  async read(channel: string, ids: readonly string[]): Promise<StoredMessage[]> {
+    if (ids.length === 0) return []
+
+    const stored = await this.#unlessFailing(channel, this.#readRows(channel, readByIdScript, ids), [])
+    return this.#withHeld(channel, stored, ({ id }) => ids.includes(id))
+  }
+
+  /** Returns what is known about the channel without reading its messages. */
+  outline(channel: string): Promise<ChannelOutline> {
+    return this.#unlessFailing(channel, this.#readOutline(channel), { seq: 0, links: new Map(), recentIds: [] })
+  }
+
+  /**
+   * Returns the last `count` messages that were posted before a time, or at all, and any others with the same time as
+   * the oldest. `fromMs` is that time, or `undefined` if there are no earlier messages. Call `outline` first, which
+   * repairs the index. Held messages are left out, because they follow the outline's `seq`.
+   */
+  async posted(
+    channel: string,
+    beforeMs: number | undefined,
+    count: number,
+  ): Promise<{ messages: StoredMessage[]; fromMs: number | undefined }> {
+    const listing = this.#index.listPosted(channel, beforeMs, count)
+    const { ids, fromMs } = await this.#unlessFailing(channel, listing, { ids: [], fromMs: undefined })
+    return { messages: await this.read(channel, ids), fromMs }
+  }
+
+  async #readOutline(channel: string): Promise<ChannelOutline> {
+    const outline = await this.#index.readOutline(channel)
+    if (outline.isComplete) return outline
+
+    await this.#index.rebuild(channel, await this.#readStored(channel, 0))
+    return this.#index.readOutline(channel)
+  }
+
+  /** Returns `fallback` if the read fails while messages are held, so that those can tell the user about the failure. */
+  #unlessFailing<T>(channel: string, read: Promise<T>, fallback: NoInfer<T>): Promise<T> {
+    const hasHeld = this.#held.list().some((message) => message.channel === channel)
+    return hasHeld ? bestEffort(read, 'the held messages say that Redis fails', fallback) : read
+  }
+
+  #withHeld(channel: string, stored: StoredMessage[], isWanted: (held: StoredMessage) => boolean): StoredMessage[] {
+    const held = this.#held.list().filter((message) => message.channel === channel && isWanted(message))
+    const unstored = held.filter((message) => !stored.some(({ id }) => id === message.id))
     return [...stored, ...unstored].sort((a, b) => a.seq - b.seq)
   }
 
-  async #readStored(channel: string, seq: number, limit = maxMessages): Promise<StoredMessage[]> {
+  #readStored(channel: string, seq: number, limit = maxMessages): Promise<StoredMessage[]> {
+    return this.#readRows(channel, readAfterScript, [seq, limit])
+  }
+
+  async #readRows(channel: string, script: string, args: readonly (string | number)[]): Promise<StoredMessage[]> {
     const { order, bodies, revisions, times } = this.#keys(channel)
-    const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, limit)) as string[]
+    const flat = (await this.#redis.eval(script, 4, order, bodies, revisions, times, ...args)) as string[]
 
     const messages: StoredMessage[] = []
     for (let i = 0; i < flat.length; i += valuesPerMessage) {
@@ -243,7 +309,7 @@ export class ChannelLog {
         ...body,
       })
     }
-    return messages.reverse()
+    return messages.sort((a, b) => a.seq - b.seq)
   }
 
   /** Calls `changed` whenever the channel may have new or edited messages. Returns a function that unsubscribes. */

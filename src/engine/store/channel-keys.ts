@@ -18,3 +18,9 @@ export function channelKeys(prefix: string, channel: string) {
 
 /** Returns the key of the hash that maps each channel to the time of its newest message. */
 export const channelListKey = (prefix: string): string => `${prefix}:channel-times`
+
+/** Returns the Redis keys of a channel's index, which `ChannelLog` derives from its messages. */
+export function channelIndexKeys(prefix: string, channel: string) {
+  const base = `${prefix}:chan:${channel}`
+  return { posted: `${base}:posted`, links: `${base}:links` }
+}
