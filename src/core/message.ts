@@ -290,6 +290,9 @@ export const isProposal = (action: ActionId): boolean => action.startsWith('run.
 /** Keeps action IDs short enough to leave room for the card's key in `buttonId`. */
 const maxActionIdLength = 60
 
+/** The most buttons that a card may have. More would look alike, and push its text off a phone's screen. */
+export const maxButtons = 4
+
 /** A button on a card. */
 export interface Action {
   id: ActionId

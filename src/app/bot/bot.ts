@@ -49,6 +49,7 @@ import { connectRuntime, openJobService } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { createDispatchServices } from '../wiring/dispatch-services.ts'
 import { extendBot, openFeatureServices, startFeaturesInBot, wrapReaders } from '../wiring/feature-hooks.ts'
+import { findOnlyReader, withOneHighlight, withUsableButtons } from './card-buttons.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './discord.ts'
 import { openHttpServer } from './http-server.ts'
 import { forgetLab } from './lab-reset.ts'
@@ -226,10 +227,12 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     const { cards, outbox, loops } = runtime
     const present = async (card: StoredCard): Promise<Message> => {
       const message = presentCard(card, sender.platform, services)
-      // Don't insert private pictures for the web chat. It stores what we send it, so it inserts them on read instead.
+      // The web chat stores what we send it, so it only hides buttons and inserts private pictures when a user reads it.
       if (sender.platform === 'web') return message
 
-      const linked = await withCardUrls(message, {
+      const reader = findOnlyReader(card, services)
+      const usable = reader ? await withUsableButtons(message, reader, services) : message
+      const linked = await withCardUrls(withOneHighlight(usable), {
         platform: sender.platform,
         findPosted: async (key) => (await cards.get(key))?.posted,
         linkTo: async (posted) => sender.linkTo?.(posted),

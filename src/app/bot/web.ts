@@ -21,6 +21,7 @@ import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
+import { isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import type { ClassKeys } from '../classroom/admission.ts'
@@ -31,6 +32,7 @@ import { listWebChannels } from '../cluster-channels.ts'
 import { createErrorExplainer } from '../explain-error.ts'
 import { subscribeToRemovals } from '../removal/notices.ts'
 import type { Runtime } from '../runtime.ts'
+import { withOneHighlight, withUsableButtons } from './card-buttons.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 import { withPoolCheck } from './pool-audience.ts'
 import { createChannelRules } from './web-channels.ts'
@@ -135,6 +137,14 @@ function createPorts({
     isPrivateLine: (text) => isPrivateLine(text, runtime.catalogue),
     nameOf: (identity) => access.person(identity)?.name,
     insertPicture: (message) => runtime.pictures.insertInto(message),
+    async chooseButtons({ message, audience, channel }, identity) {
+      // A student has every role in their own simulated cluster, whatever their role in the team.
+      const target = `web:${channel}`
+      if (identity === undefined || isCourseChannel(target)) return withOneHighlight(message)
+
+      const reader = { identity, target, cluster: audience?.cluster }
+      return withOneHighlight(await withUsableButtons(message, reader, services))
+    },
     targetOf: async (card) => {
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target : undefined

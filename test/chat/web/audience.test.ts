@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSignIn } from '../../../src/cluster/access/web-sign-in.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
+import { type Action, commandButton } from '../../../src/core/message.ts'
 import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { setPower } from '../../engine/store/releases/history.ts'
@@ -120,6 +121,27 @@ describe('a message in a channel', () => {
     await until(() => stream.heard.find(({ event, data }) => event === 'withdrawn' && data === 'plain'), 'the event')
     stream.close()
     expect(await readersOf('all', 'plain')).toEqual(['admin'])
+  })
+
+  test('has only the buttons that its reader can use, and one highlight', async () => {
+    const actions: Action[] = [
+      { ...commandButton('cluster join', 'Join'), style: 'primary' },
+      { ...commandButton('vm start web1', 'Start'), style: 'primary' },
+      { id: 'ack', label: 'Take over', offeredTo: { role: 'operator', except: 'web:cleo' } },
+      { id: 'confirm', label: 'Accept', offeredTo: { user: 'web:vera' } },
+      { ...commandButton('status', 'Ask an admin'), offeredTo: { below: 'admin' } },
+    ]
+    const message = { title: 'Buttons', state: 'info', actions } as const
+    await outbox.put({ key: 'buttons', target: 'web:ops', stage: 0, cluster: 'main', message })
+
+    async function listButtons(name: keyof typeof team): Promise<string> {
+      const { actions = [] } = (await team[name].card('ops', ({ id }) => id === 'buttons')).message
+      return actions.map(({ label, style }) => (style ? `[${label}]` : label)).join(', ')
+    }
+    expect(await listButtons('admin')).toBe('[Join], Start, Take over')
+    expect(await listButtons('ana')).toBe('[Start], Take over, Ask an admin')
+    expect(await listButtons('cleo')).toBe('[Start], Ask an admin')
+    expect(await listButtons('vera')).toBe('Accept, Ask an admin')
   })
 
   test('about a change in a pool can be approved by a colleague in that pool, and clicked by nobody outside', async () => {
