@@ -19,6 +19,7 @@ import {
   type RawFile,
 } from 'discord.js'
 import { andMore } from '../../core/cards/name-list.ts'
+import { omitRepeatedParts } from '../../core/cards/shown-error.ts'
 import type { Language } from '../../core/language.ts'
 import {
   type Action,
@@ -137,8 +138,8 @@ export function renderShort(
   const text = to !== undefined && asksBack(message) ? message.text?.split('\n\n')[0] : message.text
   const mention = to === undefined ? '' : `<@${to}> `
   const lines = [`${mention}${iconOf(message)} ${escaped(title, 200)}`]
-  for (const sentence of [error?.says, error?.hint ?? text]) {
-    if (sentence !== undefined) lines.push(linkChannels(escaped(sentence, limits.shortSentence), error))
+  for (const sentence of [omitRepeatedParts(message)?.says, error?.hint ?? text]) {
+    if (sentence) lines.push(linkChannels(escaped(sentence, limits.shortSentence), error))
   }
 
   // If `to` is set, this is a private card in a public channel, so leave out its values.
@@ -251,7 +252,8 @@ class TextBudget {
 
 /** Formats a card's texts from top to bottom, and reports whether its whole table fit. */
 function layOutTexts(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
-  const { error, quote, table, log, fields = [], progress, image } = message
+  const { quote, table, log, fields = [], progress, image } = message
+  const error = omitRepeatedParts(message)
   const request = message.request ? writeRequestLine(message.request) : ''
   const budget = new TextBudget(maxTextLength - request.length)
 
@@ -261,7 +263,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
     const { says, raw, hint } = error
     budget.addPlain(says, limits.says)
     if (raw) budget.add((room) => codeBlock(raw, Math.min(limits.raw, room)))
-    budget.add((room) => linkChannels(escaped(`→ ${hint}`, Math.min(limits.hint, room)), error))
+    if (hint) budget.add((room) => linkChannels(escaped(`→ ${hint}`, Math.min(limits.hint, room)), error))
   }
   budget.addPlain(message.text, limits.text)
   if (quote) budget.add((room) => codeBlock(quote, room))

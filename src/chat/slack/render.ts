@@ -6,6 +6,7 @@
  * Slack still rejects the blocks, `renderFallbacks` provides the main content as text.
  */
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
+import { omitRepeatedParts } from '../../core/cards/shown-error.ts'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, iconOf, type Message, type Requested } from '../../core/message.ts'
 import { type CardStyle, chooseLogExcerpt, isShellField, linkChannels, progressText } from '../cards.ts'
@@ -62,8 +63,8 @@ export function render(message: Message, card: string, { language, simulated }: 
 }
 
 function bodyBlocks(message: Message, language: Language, budget: TextBudget): KnownBlock[] {
-  const { error, text, quote, progress, fields = [], table, log = [], image } = message
-  const blocks = errorBlocks(error, budget)
+  const { text, quote, progress, fields = [], table, log = [], image } = message
+  const blocks = errorBlocks(omitRepeatedParts(message), budget)
 
   if (text) blocks.push(section(budget.escaped(text, limits.section)))
   if (quote) blocks.push({ type: 'section', text: plainText(quote, limits.section) })
@@ -97,7 +98,9 @@ export function renderFallbacks(message: Message, card: string): { withButtons?:
 
 function escapePlainBody(message: Message, maxLength: number): string {
   const { title, text, quote, error } = message
-  const lines = [`${iconOf(message)} ${title}`, error?.says, error?.hint, text, quote, ...plainValues(message)]
+  // Keep the whole hint, because this text may be shown without the buttons.
+  const says = omitRepeatedParts(message)?.says
+  const lines = [`${iconOf(message)} ${title}`, says, error?.hint, text, quote, ...plainValues(message)]
   return linkChannels(cutEscaped(lines.filter(Boolean).join('\n'), maxLength), error)
 }
 
@@ -136,9 +139,10 @@ function logBlock(message: Message, language: Language, budget: TextBudget): Kno
 function errorBlocks(error: Message['error'], budget: TextBudget): KnownBlock[] {
   if (!error) return []
 
-  const blocks: KnownBlock[] = [section(budget.escaped(error.says, limits.section))]
+  const blocks: KnownBlock[] = []
+  if (error.says) blocks.push(section(budget.escaped(error.says, limits.section)))
   if (error.raw) blocks.push(section(budget.codeBlock(error.raw, limits.rawError)))
-  blocks.push(section(`→ ${linkChannels(budget.escaped(error.hint, limits.hint), error)}`))
+  if (error.hint) blocks.push(section(`→ ${linkChannels(budget.escaped(error.hint, limits.hint), error)}`))
   return blocks
 }
 

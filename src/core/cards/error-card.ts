@@ -3,11 +3,12 @@
  * is only a command is shown as a button.
  *
  * `message.error` always has the whole explanation and hint, for the web chat's API and for notifications. The chats
- * show what `omitRepeatedParts` leaves of it.
+ * show what shown-error.ts leaves of it.
  */
 import { defineTexts, interpolate, type Language } from '../language.ts'
 import type { Message, MessageError } from '../message.ts'
 import { hasTimestamps } from '../time.ts'
+import { splitFirstSentence } from './shown-error.ts'
 
 declare module '../message.ts' {
   interface MessageError {
@@ -23,15 +24,6 @@ const texts = defineTexts({
 
 /** About two lines on a phone. */
 const maxTitleLength = 90
-
-/** Matches a text up to the end of its first sentence or line. Punctuation in quotes or code ends no sentence. */
-const firstSentencePattern = /^(?:"[^"\n]*"|«[^»\n]*»|`[^`\n]*`|[^\n])*?(?:[.?!](?=\s)|(?=\n)|$)/
-
-/** Splits a text into its first sentence, without the final period, and the rest. */
-function splitFirstSentence(says: string): { sentence: string; rest: string } {
-  const [first = ''] = firstSentencePattern.exec(says) ?? []
-  return { sentence: first.replace(/[.:]$/, ''), rest: says.slice(first.length).trim() }
-}
 
 /**
  * Returns the title for an error's card, which is the error's first sentence. If that is too long, or has code or a
@@ -50,12 +42,4 @@ export function titleError({ says }: MessageError, act: string | undefined, lang
 export function withRewordedError(message: Message, error: MessageError): Message {
   const isTitleFromError = message.error && splitFirstSentence(message.error.says).sentence === message.title
   return { ...message, error, title: isTitleFromError ? splitFirstSentence(error.says).sentence : message.title }
-}
-
-/** Returns the message's error without what its title and buttons already say. `says` and `hint` may be empty. */
-export function omitRepeatedParts({ title, error }: Pick<Message, 'title' | 'error'>): MessageError | undefined {
-  if (!error) return undefined
-
-  const { sentence, rest } = splitFirstSentence(error.says)
-  return { ...error, says: sentence === title ? rest : error.says, hint: error.isHintOnButton ? '' : error.hint }
 }

@@ -5,6 +5,7 @@
  * error, and buttons or a form. The Slack and Discord adapters render the same data in their own formats.
  */
 import type { VNode } from 'preact'
+import { omitRepeatedParts } from '../../../core/cards/shown-error.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { type Action, appearanceOf, type Message, type State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
@@ -28,7 +29,7 @@ const maxRepliesBeforeCollapse = 3
 const collapsedReplyCount = 2
 
 /** Renders a message and its replies. `isOpen` shows all replies instead of collapsing a long thread. */
-export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: boolean }): VNode {
+export function Thread({ card, replies, isOpen }: ThreadOf & { isOpen: boolean }): VNode {
   const { strings, channel } = usePage()
   const showsAllReplies = isOpen || replies.length <= maxRepliesBeforeCollapse
   const newestReplies = showsAllReplies ? replies : replies.slice(-collapsedReplyCount)
@@ -45,7 +46,7 @@ export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: b
   const renderReply = (listed: ChatMessage) =>
     html`<li key=${listed.id}><${Entry} listed=${listed} replies=${replies.length} /></li>`
   return html`<li class="thread">
-    <${Entry} listed=${card} replies=${replies.length} isEcho=${isEcho} />
+    <${Entry} listed=${card} replies=${replies.length} />
     ${!showsAllReplies && html`<a class="all-replies" href=${hrefOf(channel, getThreadAddress(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
     ${visibleReplies.length > 0 && html`<ol class="replies">${visibleReplies.map(renderReply)}</ol>`}
   </li>`
@@ -58,13 +59,11 @@ interface EntryProps {
   listed: ChatMessage
   /** The number of replies in the thread. */
   replies: number
-  /** Whether the card's title only repeats what the user typed above it. */
-  isEcho?: boolean
 }
 
-function Entry({ listed, replies, isEcho }: EntryProps): VNode {
+function Entry({ listed, replies }: EntryProps): VNode {
   return listed.author === 'quorum'
-    ? html`<${Card} listed=${listed} replies=${replies} isEcho=${isEcho} />`
+    ? html`<${Card} listed=${listed} replies=${replies} />`
     : html`<${UserMessage} listed=${listed} />`
 }
 
@@ -79,12 +78,10 @@ function UserMessage({ listed }: { listed: ChatMessage }): VNode {
 /** The states that get a visible label next to the title. The others only have an icon and a screen reader label. */
 const labelledStates: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'stale'])
 
-function Card({ listed, replies, isEcho }: EntryProps): VNode {
+function Card({ listed, replies }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
-  const dedupedMessage = withoutFieldErrors(listed.message)
-  // If the title would only repeat the user's message, show the error there instead.
-  const message = isEcho ? withErrorAsTitle(dedupedMessage) : dedupedMessage
+  const message = withoutFieldErrors(listed.message)
   const appearance = appearanceOf(message)
   // An offer looks like any other answer, because the user is free to ignore it.
   const isOffer = appearance === 'offer'
@@ -110,24 +107,12 @@ function withoutFieldErrors(message: Message): Message {
   return names.length > 0 && names.every(isInForm) ? rest : message
 }
 
-/**
- * Uses the error's first line as the title. Other lines stay below, since a title can't show line breaks or commands.
- */
-function withErrorAsTitle(message: Message): Message {
-  const { error } = message
-  if (!error) return message
-
-  const [title = '', ...details] = error.says.split('\n')
-  return { ...message, title, error: details.length > 0 ? { ...error, says: details.join('\n') } : error }
-}
-
 /** If the card has a table, fields with longer values than this are shown below it instead of above. */
 const maxShortFieldLength = 200
 
 function CardBody({ message }: { message: Message }): VNode {
-  const { text, quote, fields = [], table, progress, log, image, files, error } = message
-  // If a button already has the error's hint as its label, don't repeat the hint as text.
-  const hasHintButton = message.actions?.some(({ label }) => label === error?.hint)
+  const { text, quote, fields = [], table, progress, log, image, files } = message
+  const error = omitRepeatedParts(message)
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
   const longFields = table ? mainFields.filter(({ value }) => value.length > maxShortFieldLength) : []
@@ -146,7 +131,7 @@ function CardBody({ message }: { message: Message }): VNode {
     ${log?.length ? html`<${Log} lines=${log} />` : null}
     ${image && html`<${Picture} image=${image} />`}
     ${files?.map((file) => html`<${FilePart} key=${file.name} file=${file} />`)}
-    ${error && html`<${ErrorPart} error=${hasHintButton ? { ...error, hint: '' } : error} title=${message.title} />`}`
+    ${error && html`<${ErrorPart} error=${error} />`}`
 }
 
 function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }): VNode {

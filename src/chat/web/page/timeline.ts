@@ -17,8 +17,6 @@ type ShownMessage = ChatMessage & { replacedIds?: string[] }
 export interface Thread {
   card: ShownMessage
   replies: ShownMessage[]
-  /** Whether the card's title only repeats a message that a user typed earlier. */
-  isEcho: boolean
 }
 
 /** Returns a new timeline that includes `listed`, keeping the newer copy of any message that is already known. */
@@ -101,17 +99,9 @@ export function groupIntoThreads(allMessages: Timeline): Thread[] {
   // Keep only the last message about each topic.
   const shown = foldReplies([...timeline.values()])
   const threadsByRootId = new Map<string, Thread>()
-  const userMessageTexts = new Set<string>()
   // Create a thread for each top-level message, and then attach the replies to them.
   for (const entry of shown) {
-    const { author, message } = entry
-    if (author !== 'quorum') userMessageTexts.add(message.title)
-    if (findRootCard(entry, timeline) === entry)
-      threadsByRootId.set(entry.id, {
-        card: entry,
-        replies: [],
-        isEcho: author === 'quorum' && userMessageTexts.has(message.title),
-      })
+    if (findRootCard(entry, timeline) === entry) threadsByRootId.set(entry.id, { card: entry, replies: [] })
   }
   for (const entry of shown) {
     const card = findRootCard(entry, timeline)
