@@ -25,10 +25,7 @@ const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
 
 // Each button runs `line`. If that only lists the choices for another command (`leadsTo`), the user must be allowed to
 // run both.
-const newVmSteps: FirstStep[] = [
-  { label: 'fromIso', line: 'storage contents content:iso', leadsTo: 'vm create' },
-  { label: 'fromTemplate', line: 'vm list template:true', leadsTo: 'vm create' },
-]
+const newVmStep: FirstStep = { label: 'newVm', line: 'vm create' }
 const readingSteps: FirstStep[] = [
   { label: 'incidents', line: 'incident list' },
   { label: 'status', line: 'status' },
@@ -43,17 +40,15 @@ const readingSteps: FirstStep[] = [
  */
 const clusterSteps: FirstStep[] = [
   { label: 'join', line: 'cluster info', leadsTo: 'cluster join' },
-  ...newVmSteps,
+  newVmStep,
   { label: 'haGroups', line: 'ha groups' },
-  { label: 'drill', line: 'drill run' },
   ...readingSteps,
 ]
 /** The buttons for a standalone host. They leave out everything that needs a second node. */
 const loneHostSteps: FirstStep[] = [
   { label: 'container', line: 'ct create' },
-  ...newVmSteps,
+  newVmStep,
   { label: 'backup', line: 'backup run' },
-  { label: 'health', line: 'health' },
   ...readingSteps,
 ]
 

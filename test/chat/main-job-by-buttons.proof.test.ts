@@ -74,11 +74,11 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
   await decide('admin', 'confirm')
   await finish('the join', () => pve1.config.corosync?.nodes.some(({ name }) => name === 'pve3'))
 
-  await follow(['VM from an ISO', 'New VM from debian-12.iso'], { name: 'db1' })
+  await follow(['New VM'], { name: 'db1', iso: 'debian-12.iso' })
   await finish('db1', () => findGuest('db1'))
   expect(findGuest('db1')!.keys.ide2).toContain('iso/debian-12.iso')
 
-  await follow(['VM from a template', 'New VM from base'], { name: 'web1' })
+  await follow(['New VM from base'], { name: 'web1' }, 'vm list template:true')
   await finish('web1', () => findGuest('web1') && sim.cluster.nodes.some((node) => runsOn(node, 'web1')))
   expect(findGuest('web1')!.keys.scsi0).toContain('base-100-')
 
@@ -100,7 +100,7 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
     return service?.node === 'pve3' && service.state === 'started'
   })
 
-  await follow(['Run a drill'], { node: 'pve3' })
+  await press(['Run a drill on pve3'])
   await decide('admin', 'confirm')
   await decide('operator', 'approve')
   await waitFor('the failover', () => sim.cluster.nodes.some((node) => node !== pve3 && runsOn(node, 'web1')))

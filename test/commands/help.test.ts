@@ -21,17 +21,7 @@ describe('help', () => {
     const help = await harness.say('help', 'admin')
 
     expect(help.text).toContain('plain words')
-    expect(linesOf(help)).toEqual([
-      'vm disk move 100 scsi0 Storage',
-      'cluster info',
-      'storage contents content:iso',
-      'vm list template:true',
-      'ha groups',
-      'drill run',
-      'incident list',
-      'status',
-      'help all',
-    ])
+    expect(linesOf(help)).toEqual(['vm disk move 100 scsi0 Storage', 'cluster info', 'vm create', 'help all'])
   })
 
   test.each(['en', 'es'] as const)(
@@ -103,17 +93,7 @@ describe('help', () => {
   test('a Spanish reader sees Spanish commands and keys', async () => {
     const help = await sayInSpanish('ayuda')
 
-    expect(linesOf(help)).toEqual([
-      'vm disco mover 100 scsi0 Storage',
-      'almacenamiento contenido contenido:iso',
-      'vm listar plantilla:sí',
-      'ha grupos',
-      'simulacro ejecutar',
-      'incidente listar',
-      'estado',
-      'vm listar',
-      'ayuda todos',
-    ])
+    expect(linesOf(help)).toEqual(['vm disco mover 100 scsi0 Storage', 'vm crear', 'ha grupos', 'ayuda todos'])
     expect(firstColumn(await sayInSpanish('ayuda vm cambiar todos'))).toContain('memoria')
   })
 })

@@ -8,7 +8,7 @@
 
 import { andMore } from '../../core/cards/name-list.ts'
 import type { Answer } from '../../core/command.ts'
-import { commandButton, type Field, formButton } from '../../core/message.ts'
+import { commandButton, type Field, formButton, maxButtons } from '../../core/message.ts'
 import { isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
@@ -34,7 +34,6 @@ export interface FirstStep {
   leadsTo?: string
 }
 
-const maxFirstPageButtons = 7
 const maxShortGroupRows = 5
 const verbsPerGroupInDiscord = 5
 
@@ -72,7 +71,7 @@ export function firstPage(context: HelpContext, steps: readonly FirstStep[]): An
     title: translate('title'),
     text: translate(isDiscord(context) ? 'plainWordsInDiscord' : 'plainWords'),
     fields,
-    actions: [...buttons.slice(0, maxFirstPageButtons), commandButton('help all', translate('allCommands'))],
+    actions: [...buttons.slice(0, maxButtons - 1), commandButton('help all', translate('allCommands'))],
   }
 }
 

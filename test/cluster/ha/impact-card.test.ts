@@ -21,7 +21,7 @@ test('the result is the title, and a button plans the test', async () => {
   expect(card.title).toBe('If node pve1 loses power, web1 would be down for 3 to 4 minutes')
   expect(card).toMatchObject({ text: 'HA would restart web1 on pve2. One more failure would lose quorum.', fields: [] })
   expect(card.table).toBeUndefined()
-  expect(card.actions![0]).toMatchObject({ label: 'Test it', line: 'drill plan pve1 kind:power' })
+  expect(card.actions).toMatchObject([{ line: 'capacity' }])
 
   expect((await see('impact pve1', 'es')).title).toContain('web1 tendría una caída de 3 a 4 minutos')
   expect((await see('impact pve1 kind:migrate')).title).toContain('web1 would keep running')

@@ -78,7 +78,6 @@ export async function expectTruePrediction({ server, pve1, pve2, lost, survivor,
     expect(/quorum/i.test(impact.title)).toBe(!isRecovered)
     expect(visibleText(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
     expect(visibleText(impact).includes(`HA would reset ${survivor} too`)).toBe(!isRecovered)
-    expect(impact.actions!.some(({ line }) => line?.startsWith('drill plan'))).toBe(isRecovered)
     expect(drill.error === undefined).toBe(isRecovered)
   }
 }

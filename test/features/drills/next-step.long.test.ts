@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { type Message, opensForm } from '../../../src/core/message.ts'
 import type { Order } from '../../../src/core/order.ts'
 import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
@@ -187,6 +187,25 @@ describe('no step is offered', () => {
     expect(await offer()).toBeUndefined()
 
     harness.jobs.views.push({ ...order, path: 'vm create', state: 'running' } as never)
+    expect(await stepAfter('help')).toBeUndefined()
+  })
+
+  test('during an incident, after work on a storage, or once HA manages four guests', async () => {
+    const { harness, stepAfter, addVm, addToHa } = await openSite('cluster')
+    const addHaGuest = (vmid: number) => addVm(vmid, `web${vmid}`, onArray).then(() => addToHa(vmid))
+    for (const vmid of [100, 101, 102]) await addHaGuest(vmid)
+    expect(await stepAfter('help')).toBe('drill run pve1')
+
+    const order = { card: 'c-1', path: 'storage add', values: {}, cluster: 'main', language: 'en' } as Order
+    Object.assign(order, { requester: 'web:admin', target: 'web:general' })
+    const result = await nextSteps.addToResult({ title: 'Added', state: 'ok' }, order, harness.services)
+    expect(mainButtonOf(result)).toBeUndefined()
+
+    const listIncidents = vi.spyOn(harness.services.incidents, 'list').mockResolvedValue([{} as never])
+    expect(await stepAfter('help')).toBeUndefined()
+    listIncidents.mockRestore()
+
+    await addHaGuest(103)
     expect(await stepAfter('help')).toBeUndefined()
   })
 

@@ -13,7 +13,6 @@
 import { percentOf } from '../../../core/cards/marks.ts'
 import { maxNamesInSentence } from '../../../core/cards/name-list.ts'
 import type { Answer } from '../../../core/command.ts'
-import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field, type State, type Table, type Tone } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -83,22 +82,13 @@ export function nodeImpactCard(stop: NodeStop, facts: ImpactFacts, context: Outl
     title,
     state: rateNodeStop(stop, facts),
     ...joinParts(parts),
-    actions: listNodeButtons(stop, facts, context),
+    actions: listNodeButtons(stop, context),
   }
 }
 
-/** Returns whether a drill (a deliberate test failure of the node) would be rejected as too dangerous. */
-const isDrillRefused = ({ objections, impact }: NodeStop, { own }: ImpactFacts): boolean =>
-  objections.some((objection) => seriousObjections.includes(objection)) || listStoppedParts(own, impact).length > 0
-
-function listNodeButtons(stop: NodeStop, facts: ImpactFacts, { language }: OutlookContext): Action[] {
-  const { node, kind, memory } = stop.impact
-  const texts = summaryTexts[language]
-
-  const buttons: Action[] = []
-  if (!isDrillRefused(stop, facts)) buttons.push(commandButton(`drill plan ${node} kind:${kind}`, texts.test))
-  if (memory.some(({ before, after }) => after > before)) buttons.push(commandButton('capacity', texts.memory))
-  return buttons
+function listNodeButtons({ impact }: NodeStop, { language }: OutlookContext): Action[] {
+  const needsMemory = impact.memory.some(({ before, after }) => after > before)
+  return needsMemory ? [commandButton('capacity', summaryTexts[language].memory)] : []
 }
 
 /** Explains what would happen to the guests, with one sentence or field for each reason. */
@@ -269,7 +259,7 @@ export function storageImpactCard(
   facts: ImpactFacts,
   context: OutlookContext,
 ): Answer {
-  const { strings, language } = context
+  const { strings } = context
   const { placement } = facts
   const { card: labels, titles } = strings.ha.impact
   const model = modelCluster(placement)
@@ -288,11 +278,7 @@ export function storageImpactCard(
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
     const condition = interpolate(titles.storage, { node, storage })
-    const card = describeStorageLoss({ condition, predictions, fields }, facts, context)
-
-    const drillLine = `drill plan ${node} kind:storage storage:${storage}`
-    if (hasSecondNode(model.nodes)) card.actions = [commandButton(drillLine, summaryTexts[language].test)]
-    return card
+    return describeStorageLoss({ condition, predictions, fields }, facts, context)
   }
 
   // All nodes lose the storage.

@@ -43,7 +43,6 @@ export const summaryTexts = defineTexts({
     migrates: 'HA would migrate {guests} live to {to}.',
     noMargin: 'One more failure would lose quorum.',
     hasMargin: 'The cluster would keep quorum.',
-    test: 'Test it',
     memory: 'Memory',
   },
   es: {
@@ -75,7 +74,6 @@ export const summaryTexts = defineTexts({
     migrates: 'HA migraría {guests} en caliente a {to}.',
     noMargin: 'Con otra falla se perdería el quórum.',
     hasMargin: 'El clúster conservaría el quórum.',
-    test: 'Probarlo',
     memory: 'Memoria',
   },
 })

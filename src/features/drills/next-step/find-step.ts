@@ -42,12 +42,12 @@ export interface Focus {
 
 /**
  * Why there is no step to suggest:
- * - `lacks-nothing`: a guest is under HA and a drill has passed.
+ * - `set-up`: a drill has passed, or HA already manages many guests.
  * - `lone-host`: a single host is already in use, and no other host is configured.
- * - `outage`: quorum, a node or a storage is unavailable right now.
+ * - `outage`: quorum, a node or a storage is unavailable right now, or an incident is open.
  * - `needs-person`: no single command helps, as with a passed-through device or a missing replication job.
  */
-export type NoStep = 'lacks-nothing' | 'lone-host' | 'outage' | 'needs-person'
+export type NoStep = 'set-up' | 'lone-host' | 'outage' | 'needs-person'
 
 interface Site extends Resources, ClusterStatus {
   /**
@@ -57,6 +57,7 @@ interface Site extends Resources, ClusterStatus {
   /** The requested state of each guest that HA manages, by its ID such as `vm:100`. */
   haStates: ReadonlyMap<string, string>
   reports: DrillReport[]
+  hasOpenIncident: boolean
 }
 
 /**
@@ -66,6 +67,9 @@ const labNas = { server: '172.16.1.20', export: '/volume1/NASAccess' }
 
 /** We inspect only this many guests, because each costs a request. */
 const maxInspectedGuests = 3
+
+/** A site with more HA guests is doing real work, and its users don't need to be led to a drill. */
+const maxHaGuestsOfNewSite = 3
 
 /** With fewer nodes than this, the cluster needs a QDevice to survive the failure of one. */
 const nodesForMajority = 3
@@ -84,12 +88,13 @@ export async function findNextStep(context: Context, focus: Focus): Promise<Next
 
   // `probe` is only set if a node has reported the storage as inactive, or hasn't responded about it.
   const hasLostStorage = site.storages.some(({ probe }) => probe !== undefined)
-  if (!hasQuorum(site) || !site.members.every(isUp) || hasLostStorage) return 'outage'
+  if (!hasQuorum(site) || !site.members.every(isUp) || hasLostStorage || site.hasOpenIncident) return 'outage'
   if (await lacksVotes(site, context)) return newHost ? steps.joinListedHost(newHost.name) : steps.joinHost()
 
   const guests = site.guests.filter(({ template }) => !template)
-  const hasHaGuest = guests.some((guest) => site.haStates.has(sidOf(guest)))
-  if (hasHaGuest && site.reports.some(provesRecovery)) return 'lacks-nothing'
+  const haGuestCount = guests.filter((guest) => site.haStates.has(sidOf(guest))).length
+  if (haGuestCount > maxHaGuestsOfNewSite) return 'set-up'
+  if (haGuestCount > 0 && site.reports.some(provesRecovery)) return 'set-up'
 
   // A ZFS pool that several nodes have will do too, because disks can be replicated between them.
   const storage = findSharedStorage(site, 'qemu') ?? findReplicationPool(site)
@@ -99,12 +104,13 @@ export async function findNextStep(context: Context, focus: Focus): Promise<Next
 }
 
 async function readSite({ proxmox, cluster, services, signal }: Context): Promise<Site> {
-  const [status, resources, sections, managed, reports] = await Promise.all([
+  const [status, resources, sections, managed, reports, incidents] = await Promise.all([
     proxmox.clusterStatus({ signal }),
     readResources(proxmox, signal),
     proxmox.storageConfig({ signal }),
     proxmox.haResources({ signal }),
     services.drills.list(cluster),
+    services.incidents.list({ cluster, live: true, limit: 1 }),
     // Throws if the token can't see everything. Proxmox would just leave those guests and storages out.
     requireWholeLists(proxmox, ['guests', 'storages'], signal),
   ])
@@ -115,6 +121,7 @@ async function readSite({ proxmox, cluster, services, signal }: Context): Promis
     sections: sections.filter(({ disabled }) => !disabled).sort((a, b) => Number(b.shared) - Number(a.shared)),
     haStates: new Map(managed.map(({ sid, state }) => [sid, state])),
     reports,
+    hasOpenIncident: incidents.length > 0,
   }
 }
 
