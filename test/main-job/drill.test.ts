@@ -56,7 +56,7 @@ test('an approved drill shuts the node down, sees its guest restart elsewhere, a
   await until(() => pve2.power === 'stopping', 'the shutdown')
   await advanceUntil(() => pve2.power === 'off')
   const downAt = pve2.tasks.findLast(({ type, id }) => type === 'qmshutdown' && id === '100')!.endtime!
-  await waitForText('@ pve2 (offline)')
+  await waitForText('web: down or unreachable (pve2 is offline)')
   await advanceUntil(() => isWebStartedOn('pve3'))
   const upAt = pve3.tasks.findLast(({ type }) => type === 'qmstart')!.endtime! + 45
 
@@ -67,8 +67,8 @@ test('an approved drill shuts the node down, sees its guest restart elsewhere, a
   const end = await waitForCard('the end', ({ state }) => /^(?:ok|warning|failed)$/.test(state))
 
   expect(end.state, visibleText(end)).toBe('ok')
-  const title = `Drill passed: node pve2 shut down, web started in ${Math.floor(upAt) - Math.floor(downAt)} s`
-  expect(end.title).toContain(title)
+  expect(end.title).toMatch(/^Drill passed: node pve2 shut down, web (?:started|answers again);/)
+  expect(end.title).toContain(`; downtime ${Math.floor(upAt) - Math.floor(downAt)} s`)
   expect([pve2.power, [...pve2.processes.keys()], [...pve3.processes.keys()]]).toEqual(['on', [102], [100]])
 
   const report = await chat.answerTo('viewer', 'drill report')

@@ -13,12 +13,12 @@ import { cardWindow, type Studio, send, setSpeed, waitForCard } from './studio.t
 const texts = {
   en: {
     drill: /drill/i,
-    passed: /^Drill passed.*web1 .*in \d/,
+    passed: /^Drill passed.*web1 .*downtime \d/,
     report: 'drill report',
   },
   es: {
     drill: /simulacro/i,
-    passed: /^Simulacro superado.*web1 .*en \d/,
+    passed: /^Simulacro superado.*web1 .*caída de \d/,
     report: 'simulacro informe',
   },
 }
@@ -91,7 +91,7 @@ export async function recordDrill(studio: Studio): Promise<void> {
 
   await holdWhenVisible('.card.state-running .progress', 2000)
   await holdWhenVisible('[data-node=pve1].state-failed', 2500)
-  await page.locator('.card.state-running', { hasText: '@ pve2' }).waitFor()
+  await page.locator('.card.state-running', { hasText: '(pve2)' }).waitFor()
   await holdWhenVisible('[data-node=pve2] .guest-running', 2500)
   await holdWhenVisible('[data-node=pve1].state-ok', 1500)
 

@@ -56,12 +56,12 @@ const isPasswordRequest = ({ title }: Listed['message']): boolean => title.start
  * A drill's title only says this if the guests have responded to the watcher by then. Otherwise it says that they
  * started.
  */
-const heardFromGuests = 'guests answer again, the slowest started in'
+const heardFromGuests = 'guests answer again; longest downtime'
 
 /** Normalizes the parts of a title that vary between runs: the phrase above, durations, ports and schedule IDs. */
 const normalizeTitle = (title: string): string =>
   title
-    .replace(heardFromGuests, 'guests started, the slowest in')
+    .replace(heardFromGuests, 'guests started; longest downtime')
     .replace(/\b\d+ (?:s|min)\b|(?<=127\.0\.0\.1:)\d+|\w+(?=, next on)|(?<=\): )\w{6}$/g, '…')
 
 /** Calls that are idempotent or change nothing. */

@@ -6,7 +6,7 @@
  * on the card, which explains why.
  */
 
-import { joinFirstNames } from '../../core/cards/name-list.ts'
+import { joinInSentence } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { describeTarget } from '../guests/prediction.ts'
@@ -76,7 +76,7 @@ export function summarizeRecoveries(
     const first = group[0]!
     const { restart, migrate, failback } = texts[language][group.length === 1 ? 'one' : 'many']
     const values = {
-      guests: joinFirstNames(
+      guests: joinInSentence(
         group.map(({ name }) => name),
         language,
       ),

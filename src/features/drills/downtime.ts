@@ -122,7 +122,7 @@ export function toDrillClock(
   { clockOffsets }: Pick<Baseline, 'clockOffsets'>,
   failedNode: string,
 ): ClusterTask {
-  const mayFollowBoot = task.node === failedNode && !stopTask.test(task.type) && task.type !== 'stopall'
+  const mayFollowBoot = task.node === failedNode && !isStopTask(task) && task.type !== 'stopall'
   return mayFollowBoot ? task : correctTaskTimes(task, clockOffsets?.[task.node] ?? 0)
 }
 
@@ -135,13 +135,15 @@ function selectGuestTasks(tasks: readonly ClusterTask[], { sid }: Prediction, ba
 
 export const hasStartedGuest = ({ type, exit }: ClusterTask): boolean => startTask.test(type) && hasSucceeded({ exit })
 
+export const isStopTask = ({ type }: ClusterTask): boolean => stopTask.test(type)
+
 const listEndTimes = (tasks: readonly ClusterTask[]): number[] => tasks.flatMap(({ endtime }) => endtime ?? [])
 
 /**
  * Returns when the guest stopped on its original node. Uses the last task, since a hard stop follows a failed shutdown.
  */
 function findStopTime({ from }: Prediction, tasks: readonly ClusterTask[], before = Number.POSITIVE_INFINITY) {
-  const stops = tasks.filter(({ type, node }) => stopTask.test(type) && node === from)
+  const stops = tasks.filter((task) => isStopTask(task) && task.node === from)
   const times = listEndTimes(stops).filter((time) => time <= before)
   return times.length === 0 ? undefined : Math.max(...times)
 }

@@ -9,7 +9,7 @@ import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { nameGuest } from '../../cluster/ha/prediction/impact-card.ts'
 import { describeReplication } from '../../cluster/nodes/guard/replicas.ts'
 import { isPlainRecovery, summarizeRecoveries } from '../../cluster/nodes/stop-summary.ts'
-import { joinFirstNames } from '../../core/cards/name-list.ts'
+import { joinInSentence } from '../../core/cards/name-list.ts'
 import type { PlanSummary } from '../../core/cards/plan-summary.ts'
 import { UserError } from '../../core/errors.ts'
 import { getLanguage, interpolate, type Language } from '../../core/language.ts'
@@ -45,7 +45,7 @@ const isStartedByDrill = ({ code, isOwnWithoutHa }: Prediction): boolean => code
  * one for the kind, which the title already shows. A guest with an unusual outcome keeps its field.
  */
 export function summarizePlan(
-  { impact }: DrillPlan,
+  { impact, checks }: DrillPlan,
   fields: readonly Field[],
   strings: Strings,
   language: Language,
@@ -56,7 +56,7 @@ export function summarizePlan(
 
   const sentences = summarizeRecoveries(running, strings, language)
   if (withoutHa.length > 0) {
-    const guests = joinFirstNames(
+    const guests = joinInSentence(
       withoutHa.map(({ name }) => name),
       language,
     )
@@ -66,7 +66,10 @@ export function summarizePlan(
 
   const replacedNames = [labels.kind, ...[...running.filter(isPlainRecovery), ...withoutHa].map(nameGuest)]
   const replacedFields = fields.filter(({ name }) => replacedNames.includes(name))
-  return { sentences, replacedFields, confirmLabel: question.start }
+  // That the HA manager has to move first only adds a minute, which is no reason to decide differently.
+  const managerChecks = checks.filter(({ code }) => code === 'master')
+  const replacedWarnings = managerChecks.map((check) => describeCheck(check, impact.node, strings.ha.drill))
+  return { sentences, replacedFields, replacedWarnings, confirmLabel: question.start }
 }
 
 /**

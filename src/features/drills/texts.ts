@@ -20,9 +20,15 @@ export const drillEn = {
     noFailover: 'No guest will fail over.',
     start: 'Start drill',
   },
+  /** A guest on the card of a running drill, while its node is offline. */
+  lost: 'down or unreachable ({node} is offline)',
   /** The summary on the job's chat card once the drill has finished. */
   result: {
     moved: ['{guests} moved to {to}, as predicted.', '{guests} moved to {to}, as predicted.'],
+    movedOn: [
+      '{guests} moved to {to}, as predicted, and now runs on {end}.',
+      '{guests} moved to {to}, as predicted, and now run on {end}.',
+    ],
     waited: ['{guests} was down for {time}.', '{guests} were down for up to {time}.'],
     back: '{node} is back.',
     powerLoss: 'After a power loss, downtime would be 2 to 4 minutes.',
@@ -162,7 +168,7 @@ export const drillEn = {
     aborted: 'aborted by {about}',
     timeout: 'it took too long',
   },
-  /** The start of a report's title, as in "Drill passed: node pve1 shut down, web1 started in 73 s". */
+  /** The start of a report's title, as in "Drill passed: node pve1 shut down, web1 started; downtime 73 s". */
   titles: { passed: 'Drill passed', failed: 'Drill failed', stopped: 'Drill stopped' },
   /** Neutral headings, for content that appears below a title that already states the result. */
   headings: { report: 'Drill report: {subject}', timeline: 'Timeline: {subject}' },
@@ -175,12 +181,9 @@ export const drillEn = {
     storage: 'node {node} lost storage {storage}',
   } as const satisfies Record<DrillKind, string>,
   details: {
-    started: ['{name} started in {time}', '{count} guests started, the slowest in {time}'],
-    answers: [
-      '{name} started in {time} and answers again',
-      '{count} guests answer again, the slowest started in {time}',
-    ],
-    silent: ['{name} started in {time} but has not answered', '{count} guests started, but not all have answered'],
+    started: ['{name} started; downtime {time}', '{count} guests started; longest downtime {time}'],
+    answers: ['{name} answers again; downtime {time}', '{count} guests answer again; longest downtime {time}'],
+    silent: ['{name} started after {time} but has not answered', '{count} guests started, but not all have answered'],
     noDowntime: 'no downtime',
     hung: 'no answer for {time}',
     stillOffline: 'still offline',
@@ -242,6 +245,7 @@ export const drillEn = {
   },
   picture: {
     axis: 'seconds since the start of the drill',
+    longest: 'The {shown} longest downtimes of {count} guests',
     storageStates: { online: 'active', offline: 'inactive' },
     legend: {
       up: 'running',
@@ -304,8 +308,13 @@ export const drillEs = defineTranslation(drillEn, {
     noFailover: 'Ningún guest hará failover.',
     start: 'Iniciar simulacro',
   },
+  lost: 'caída o sin conexión ({node} está fuera de línea)',
   result: {
     moved: ['{guests} pasó a {to}, como estaba previsto.', '{guests} pasaron a {to}, como estaba previsto.'],
+    movedOn: [
+      '{guests} pasó a {to}, como estaba previsto, y ahora funciona en {end}.',
+      '{guests} pasaron a {to}, como estaba previsto, y ahora funcionan en {end}.',
+    ],
     waited: ['{guests} tuvo una caída de {time}.', '{guests} tuvieron una caída de hasta {time}.'],
     back: '{node} volvió.',
     powerLoss: 'Con un corte de energía la caída duraría de 2 a 4 minutos.',
@@ -459,13 +468,10 @@ export const drillEs = defineTranslation(drillEn, {
     storage: 'nodo {node} sin el almacenamiento {storage}',
   },
   details: {
-    started: ['{name} se inició en {time}', '{count} guests se iniciaron, el más lento en {time}'],
-    answers: [
-      '{name} se inició en {time} y responde otra vez',
-      '{count} guests responden otra vez, el más lento se inició en {time}',
-    ],
+    started: ['{name} se inició; caída de {time}', '{count} guests se iniciaron; caída máxima de {time}'],
+    answers: ['{name} responde otra vez; caída de {time}', '{count} guests responden otra vez; caída máxima de {time}'],
     silent: [
-      '{name} se inició en {time} pero no ha respondido',
+      '{name} se inició tras {time}, pero no ha respondido',
       '{count} guests se iniciaron, pero no todos han respondido',
     ],
     noDowntime: 'sin caída',
@@ -529,6 +535,7 @@ export const drillEs = defineTranslation(drillEn, {
   },
   picture: {
     axis: 'segundos desde el inicio del simulacro',
+    longest: 'Las {shown} caídas más largas de {count} guests',
     storageStates: { online: 'activo', offline: 'inactivo' },
     legend: {
       up: 'en ejecución',

@@ -40,7 +40,7 @@ describe('after an upgrade from format 3', () => {
     expect(await quorum.ask('drill history')).toContain('pve3 power loss: 124 s')
     expect(JSON.parse(await quorum.ask('drill report'))).toMatchObject({
       state: 'ok',
-      title: 'Drill passed: node pve3 lost power, ha1 started in 2 min 4 s',
+      title: 'Drill passed: node pve3 lost power, ha1 started; downtime 2 min 4 s',
     })
   })
 

@@ -75,7 +75,7 @@ test('a failed drill keeps its report, and the guest that it left off is down un
   expect(end.actions?.map(({ line }) => line)).toEqual(expect.arrayContaining(['vm start 201', 'vm shutdown 203']))
 
   const report = await ask('drill report')
-  expect(report.title).toMatch(/^Drill failed: node pve1 shut down, Win11 started in \d/)
+  expect(report.title).toMatch(/^Drill failed: node pve1 shut down, Win11 (?:started|answers again); downtime \d/)
   expect(visibleText(report)).toContain('ipcc_send_rec failed')
   expect((await ask('drill history')).title).toContain('the newest failed')
   expect(visibleText(await ask('recap'))).toMatch(/run a drill on node pve1.*failed/)
@@ -105,7 +105,9 @@ wholeRunTest('a boot that never gets its API fails the drill with that cause', a
 
   expect(end.error).toMatchObject({ code: 'boot-stalled', says: expect.stringContaining('its API does not answer') })
   expect(visibleText(end)).toContain('off1 (vm:203) was off before the drill')
-  expect((await ask('drill report')).title).toMatch(/^Drill failed: node pve1 lost power, Win11 started in \d/)
+  expect((await ask('drill report')).title).toMatch(
+    /^Drill failed: node pve1 lost power, Win11 (?:started|answers again); downtime \d/,
+  )
 
   world.node('pve1').bootGaps = {}
   await world.advanceUntil(() => listRunning().includes(203), 'the end of the boot')

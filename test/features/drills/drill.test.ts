@@ -372,7 +372,7 @@ const report: DrillReport = {
 test('a report in both languages, as Markdown, and as what a picture of it shows', () => {
   const reader = { strings: strings.es, language: 'es', tz: 'UTC' } as const
   expect(reportCard(report, reader)).toMatchObject({
-    title: 'Simulacro superado: nodo pve1 apagado, Win|11 se inició en 70 s',
+    title: 'Simulacro superado: nodo pve1 apagado, Win|11 se inició; caída de 70 s',
     state: 'ok',
   })
   expect(reportMarkdown(report, { ...reader, strings: strings.en, language: 'en' })).toContain(
@@ -382,7 +382,7 @@ test('a report in both languages, as Markdown, and as what a picture of it shows
   expect(to).toBe(240_000)
   expect(rows.map(({ name, spans }) => [name, spans.map(({ state }) => state)])).toEqual([
     ['pve1', ['leaving', 'down', 'up']],
-    ['Win|11 (vm:100)', ['up', 'down', 'up']],
+    ['Win|11', ['up', 'down', 'up']],
   ])
 })
 
@@ -411,9 +411,9 @@ test('the first drill of a kind says that there is nothing to compare with', () 
 })
 
 test.each<[Partial<DrillGuest>, string, string]>([
-  [{ downSeconds: 119 }, '2 guests started, the slowest in 119 s', 'ok'],
-  [{ downSeconds: 69 }, '2 guests started, the slowest in 70 s', 'ok'],
-  [{ downSeconds: 300, predicted: { outcome: 'down' } }, 'Win|11 started in 70 s', 'ok'],
+  [{ downSeconds: 119 }, '2 guests started; longest downtime 119 s', 'ok'],
+  [{ downSeconds: 69 }, '2 guests started; longest downtime 70 s', 'ok'],
+  [{ downSeconds: 300, predicted: { outcome: 'down' } }, 'Win|11 started; downtime 70 s', 'ok'],
   [{ signal: 'silent' }, '2 guests started, but not all have answered', 'warning'],
 ])('with a second guest %j, the title of a report says: %s', (second, detail, state) => {
   const guests = [...report.guests, { ...report.guests[0]!, sid: 'vm:101', name: 'db', ...second }]

@@ -85,13 +85,17 @@ test('a shutdown drill measures each guest, and leaves the cluster as it found i
     'as before',
   ])
 
-  expect(outcome?.values?.title).toMatch(/^Drill passed: node pve2 shut down, 2 guests started, the slowest in \d+ s$/)
-  expect(outcome?.summary?.text).toMatch(/web moved to pve3, as predicted\..* pve2 is back\. After a power loss/)
+  expect(outcome?.values?.title).toMatch(
+    /^Drill passed: node pve2 shut down, 2 guests started; longest downtime \d+ s$/,
+  )
+  expect(outcome?.summary?.text).toMatch(
+    /web moved to pve3, as predicted, and now runs on pve2\..* pve2 is back\. After a power loss/,
+  )
   expect(outcome?.summary?.text).toContain('dns moved to pve1, as predicted.')
   expect(outcome).toMatchObject({ warnings: [], image: {}, actions: [{ line: `drill report ${report.id}` }] })
   expect(drill.thread.has('report')).toBe(false)
-  expect([...drill.cardLines]).toEqual(
-    expect.arrayContaining(['web (vm:100): started @ pve2 (offline)', 'web (vm:100): started @ pve3']),
+  expect([...drill.cardLines].join('\n')).toMatch(
+    /web, dns: down or unreachable \(pve2 is offline\).*web: running \(pve3\)/s,
   )
   expect(drill.events).toEqual([])
   expect(drill.expected).toMatchObject({ forMs: 3600_000, changes: { 0: { nodes: ['pve2'] } } })
@@ -104,7 +108,7 @@ test.each([
     requests: ['power pve2 off', 'power pve2 on'],
     audited: ['power pve2 off', 'power pve2 on'],
     down: ['power pve2 off', '100 started on pve3'],
-    title: /^Drill passed: node pve2 lost power, web started in 2 min/,
+    title: /^Drill passed: node pve2 lost power, web (?:started|answers again); downtime 2 min/,
   },
   {
     kind: 'network',
@@ -112,7 +116,7 @@ test.each([
     requests: ['network pve2 cut', 'network pve2 up', 'power pve2 on'],
     audited: ['network pve2 off', 'network pve2 on'],
     down: ['network pve2 cut', '100 started on pve3'],
-    title: /^Drill passed: node pve2 lost its network, web started in 2 min/,
+    title: /^Drill passed: node pve2 lost its network, web (?:started|answers again); downtime 2 min/,
   },
   {
     kind: 'reboot expect:nothing',

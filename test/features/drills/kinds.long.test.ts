@@ -82,7 +82,7 @@ wholeRunTest(
     expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
     const report = await world.answerTo(
       'drill report',
-      ({ title }) => /^Drill passed: node pve1 shut down, Win11 started in /.test(title),
+      ({ title }) => /^Drill passed: node pve1 shut down, Win11 (?:started|answers again); downtime /.test(title),
       'viewer',
     )
     const row = (name: string) => report.table!.rows.find(([guest]) => guest?.startsWith(name))!
@@ -183,7 +183,7 @@ test('a network cut: the node resets itself, its guest starts elsewhere, and nob
   const { clock } = world.installation.sim.cluster
   clock.setSpeed(5)
   await world.chat.card(
-    (shown, { id }) => id === card && visibleText(shown).includes('@ pve1 (offline)'),
+    (shown, { id }) => id === card && visibleText(shown).includes('(pve1 is offline)'),
     'the state',
     'ops',
   )

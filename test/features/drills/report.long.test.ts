@@ -211,9 +211,9 @@ test('a scheduled drill must not do more than was approved', () => {
 })
 
 test.each([
-  [{}, 'm100 started in 70 s', 'ok'],
-  [{ signal: 'answers' }, 'm100 started in 70 s and answers again', 'ok'],
-  [{ signal: 'silent' }, 'm100 started in 70 s but has not answered', 'warning'],
+  [{}, 'm100 started; downtime 70 s', 'ok'],
+  [{ signal: 'answers' }, 'm100 answers again; downtime 70 s', 'ok'],
+  [{ signal: 'silent' }, 'm100 started after 70 s but has not answered', 'warning'],
 ] as const)('a report says what was seen of a guest with %o', (seen, ending, state) => {
   const card = reportCard(drill({ guests: [guest('vm:100', seen)] }), english)
   expect([card.title.split(', ').at(-1), card.state]).toEqual([ending, state])

@@ -67,10 +67,10 @@ test('the result is one card, and its thread has one reply for each thing', asyn
   await until(async () => {
     const { message } = (await world.chat.messages('ops')).find(({ id }) => id === card)!
     const isRestoring = /^(?:Restore the node|Wait until the node)/.test(message.progress?.label ?? '')
-    if (isRestoring) statesWhileRestoring.push(message.fields!.find(({ name }) => name === 'Win11 (vm:100)')!.value)
+    if (isRestoring) statesWhileRestoring.push(message.fields!.find(({ name }) => name === 'Guests')!.value)
     return ['ok', 'warning', 'failed'].includes(message.state)
   }, 'the end of the drill')
-  expect(statesWhileRestoring[0]).toBe('started @ pve2')
+  expect(statesWhileRestoring[0]).toBe('Win11: running (pve2)')
 
   const shown = (await world.endOf(card)).message
 
@@ -89,7 +89,7 @@ test('the result is one card, and its thread has one reply for each thing', asyn
   // The thread has no downtime of its own, and the card has that of the report.
   const report = await ask('drill report', /^Drill passed/)
   const [downtime] = report.table!.rows.find(([guest]) => guest === 'Win11 (vm:100)')![3]!.split(' (')
-  expect(shown.title).toContain(`Win11 started in ${downtime}`)
+  expect(shown.title).toContain(`; downtime ${downtime}`)
 })
 
 test('status during a failure names the guests, and its button acknowledges', async () => {

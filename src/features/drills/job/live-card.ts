@@ -1,5 +1,5 @@
 /**
- * Shows the current state of each guest, such as `web1 (vm:100): started @ pve2`, on the card (chat message) of a
+ * Shows the current state of each guest, such as `web1: running (pve2)`, on the card (chat message) of a
  * running drill, which makes a node fail on purpose.
  *
  * The thread below the card reports what the watcher, Quorum's cluster monitor, sees in every phase of the drill. To
@@ -7,9 +7,12 @@
  * example while the node boots. This only reads from Redis and sends no requests to Proxmox.
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { joinFirstNames, maxNamesInSentence } from '../../../core/cards/name-list.ts'
+import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
+import { getLanguage, interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { bestEffort } from '../../../core/observed.ts'
-import { hasStartedGuest } from '../downtime.ts'
-import type { WatcherSnapshot } from '../drills.ts'
+import { hasStartedGuest, isStopTask } from '../downtime.ts'
+import type { ClusterTask, WatcherSnapshot } from '../drills.ts'
 import type { Baseline, DrillContext } from './prepare.ts'
 
 const refreshIntervalMs = 500
@@ -19,7 +22,7 @@ type GuestStates = Pick<WatcherSnapshot, 'services' | 'online' | 'tasks'>
 export class LiveCard {
   readonly #context: DrillContext
   readonly #baseline: Baseline
-  #shownFields = ''
+  #shownLines = ''
   #timer: NodeJS.Timeout | undefined
 
   constructor(context: DrillContext, baseline: Baseline) {
@@ -41,34 +44,51 @@ export class LiveCard {
     clearInterval(this.#timer)
   }
 
-  /** Updates the card if the state or the node of a guest has changed. */
+  /** Updates the card if the state or the node of a guest has changed. Guests in the same state share a line. */
   async show(states: GuestStates): Promise<void> {
-    const fields = this.#baseline.impact.predictions.flatMap(({ sid, name }) => {
-      const value = this.#describeGuest(sid, states)
-      return value === undefined ? [] : [{ name: `${name} (${sid})`, value }]
+    const { strings } = this.#context
+    const managed = this.#baseline.impact.predictions.filter(({ sid }) => states.services[sid])
+    const lines = [...Map.groupBy(managed, ({ sid }) => this.#describeGuest(sid, states))].map(([state, guests]) => {
+      const names = guests.map(({ name }) => name)
+      return `${joinFirstNames(names, getLanguage(strings), maxNamesInSentence)}: ${state}`
     })
 
-    const serialized = JSON.stringify(fields)
-    if (serialized === this.#shownFields) return
-    this.#shownFields = serialized
-    await this.#context.addCardFields(fields)
+    const value = lines.join('\n')
+    if (value === this.#shownLines) return
+    this.#shownLines = value
+    await this.#context.addCardFields([{ name: strings.ha.drill.labels.guests, value }])
   }
 
-  /** Returns the guest's HA state and node, or `undefined` if HA doesn't manage it. */
-  #describeGuest(sid: string, { services, online, tasks = [] }: GuestStates): string | undefined {
-    const service = services[sid]
-    if (!service) return undefined
+  /** Returns the state and the node of a guest that HA manages, such as `running (pve2)`. */
+  #describeGuest(sid: string, { services, online, tasks = [] }: GuestStates): string {
+    const { states, drill } = this.#context.strings.ha
+    const { node, state: haState } = services[sid]!
+    // HA keeps listing a node's guests as `started` until it has fenced that node.
+    if (!online.includes(node)) return interpolate(drill.lost, { node })
 
-    // Point out that the node is offline, because HA keeps listing its guests as `started` until it has fenced it.
-    const { node, state } = service
-    if (!online.includes(node)) return `${state} @ ${node} (${this.#context.strings.nodeStates.offline})`
-
-    // HA says `starting` until its next round, but the thread reports the start as soon as the task ends, so we do too.
-    const vmid = String(vmidOfSid(sid))
-    const hasStarted = tasks.some(
-      (task) => task.id === vmid && task.node === node && task.starttime >= this.#baseline.at && hasStartedGuest(task),
+    const vmid = vmidOfSid(sid)
+    const ownTasks = tasks.filter(
+      (task) => task.id === String(vmid) && task.node === node && task.starttime >= this.#baseline.at,
     )
-    if (state === 'starting' && hasStarted) return `started @ ${node}`
-    return `${state} @ ${node}`
+    const state = correctState(haState, ownTasks)
+    const texts: Readonly<Record<string, string>> = states
+    return `${interpolateUnchecked(texts[state] ?? state, { guest: vmid })} (${node})`
   }
+}
+
+/**
+ * Corrects a guest's HA state with its tasks on that node, which are newer. HA says `starting` until its next round,
+ * and `started` while a node that is shutting down stops its guests.
+ */
+function correctState(haState: string, tasks: readonly ClusterTask[]): string {
+  if (haState !== 'starting' && haState !== 'started') return haState
+
+  const newest = tasks
+    .filter((task) => hasStartedGuest(task) || isStopTask(task))
+    .toSorted((a, b) => a.starttime - b.starttime)
+    .at(-1)
+  if (!newest) return haState
+  if (hasStartedGuest(newest)) return 'started'
+  if (haState === 'starting') return haState
+  return hasSucceeded(newest) ? 'stopped' : 'stopping'
 }

@@ -16,13 +16,15 @@ const colours: Record<BandState, string> = {
 }
 
 const textColour = '#1f2328'
-const font = { fontFamily: 'DejaVu Sans', color: textColour }
-const width = 960
-// `right`, `top` and `bottom` are the margins around the timeline's rows.
-const right = 150
-const rowHeight = 44
-const top = 120
-const bottom = 90
+const font = { fontFamily: 'DejaVu Sans', color: textColour, fontSize: 15 }
+/** A phone shows the picture about 340 px wide, so its text is then 11 px high. */
+const width = 480
+const titleMargin = 10
+const lineHeight = 20
+const rowHeight = 30
+// These are the margins around the timeline's rows. `top` is for the marks' labels, and comes after the title.
+const margins = { left: 112, right: 92, top: 56, bottom: 84 }
+const maxNameLength = 12
 
 interface SizedChart {
   width: number
@@ -37,36 +39,27 @@ export function layOutDrillChart(picture: Picture): SizedChart {
   return { width, height, option: { animation: false, backgroundColor: '#ffffff', ...option } }
 }
 
-/** How much wider bold text is than ECharts assumes. Without a canvas, it measures all text as if it weren't bold. */
-const boldWidthFactor = 1.4
-
-/** Builds the chart's title, which wraps if it is too long. */
+/** Builds the chart's title. A line that is too long is truncated, so that the title's height is known. */
 const buildTitle = (text: string) => ({
   text,
-  left: 24,
-  top: 18,
-  textStyle: {
-    ...font,
-    fontSize: 22,
-    fontWeight: 'bold',
-    width: (width - 2 * 24) / boldWidthFactor,
-    overflow: 'break',
-    lineHeight: 28,
-  },
+  left: titleMargin,
+  top: titleMargin,
+  padding: 0,
+  textStyle: { ...font, fontWeight: 'normal', width: width - 2 * titleMargin, overflow: 'truncate', lineHeight },
 })
 
-/** Builds an axis in seconds with about eight ticks, the last of which is at its end. */
+/** Builds an axis in seconds with up to five ticks, the last of which is at its end. */
 function buildSecondsAxis(name: string, highest: number) {
   const steps = [1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600, 900, 1800, 3600]
-  const interval = steps.find((step) => highest / step <= 9) ?? 7200
+  const interval = steps.find((step) => highest / step <= 4) ?? 7200
   return {
     type: 'value',
     min: 0,
     max: Math.ceil(highest / interval) * interval,
     interval,
     name,
-    nameTextStyle: { ...font, fontSize: 13 },
-    axisLabel: { ...font, fontSize: 13 },
+    nameTextStyle: font,
+    axisLabel: font,
     splitLine: { lineStyle: { color: '#d0d7de' } },
   }
 }
@@ -98,43 +91,47 @@ function buildBandsChart({ title, to, rows, marks, legend, axis }: Bands) {
     data: rows.flatMap(({ note }, row) => (note === undefined ? [] : [[row, end, note]])),
     renderItem: (_: unknown, api: RenderItemApi) => {
       const [x, y] = api.coord([api.value(1), api.value(0)])
-      const style = {
-        text: rows[Number(api.value(0))]!.note,
-        fontFamily: font.fontFamily,
-        fontSize: 14,
-        fill: textColour,
-      }
-      return { type: 'text', x: x + 8, y: y - 8, style }
+      const style = { ...font, text: rows[Number(api.value(0))]!.note, fill: textColour }
+      return { type: 'text', x: x + 6, y: y - 8, style }
     },
   }
-  const lines = marks.map(({ at, label }) => ({ xAxis: at / 1000, label: { formatter: label } }))
+  // Give each label its own line, because two marks can be close together.
+  const lines = marks.map(({ at, label }, index) => ({
+    xAxis: at / 1000,
+    label: { formatter: label, distance: 4 + (marks.length - 1 - index) * lineHeight },
+  }))
+  const top = titleMargin + title.split('\n').length * lineHeight + margins.top
   return {
-    height: top + bottom + rows.length * rowHeight,
+    height: top + margins.bottom + rows.length * rowHeight,
     title: buildTitle(title),
     legend: {
-      bottom: 12,
+      bottom: 4,
       data: states.map((state) => legend[state]),
-      textStyle: { ...font, fontSize: 14 },
+      textStyle: font,
       icon: 'roundRect',
-      itemGap: 34,
+      itemGap: 24,
     },
-    grid: { left: 170, right, top, bottom },
+    grid: { ...margins, top },
     xAxis: { ...buildSecondsAxis(axis, end), nameLocation: 'middle', nameGap: 30 },
     yAxis: {
       type: 'category',
       inverse: true,
-      data: rows.map(({ name }) => (name.length > 20 ? `${name.slice(0, 19)}…` : name)),
-      axisLabel: { ...font, fontSize: 14 },
+      data: rows.map(({ name }) => shortenName(name)),
+      axisLabel: font,
       axisTick: { show: false },
     },
     series: [
       ...bands,
       notes,
       // This series has no data. It only carries the dashed vertical lines.
-      { type: 'line', data: [], markLine: dashedLines({ fontSize: 12, rotate: 0, position: 'start' }, lines) },
+      { type: 'line', data: [], markLine: dashedLines({ rotate: 0, position: 'start' }, lines) },
     ],
   }
 }
+
+/** Shortens a long name in the middle, since similar guests often differ only in the number at the end. */
+const shortenName = (name: string): string =>
+  name.length > maxNameLength ? `${name.slice(0, maxNameLength - 5)}…${name.slice(-4)}` : name
 
 interface RenderItemApi {
   value(dimension: number): number | string
@@ -155,13 +152,13 @@ const drawBand = (fill: string) => (_: unknown, api: RenderItemApi) => {
 }
 
 function buildTrendChart({ title, axis, bars }: Trend) {
-  const left = 80
+  const grid = { left: 56, right: 8, top: 76, bottom: 96 }
   const highest = Math.max(...bars.map(({ seconds }) => seconds), 1)
-  const labelWidth = (width - 2 * left) / bars.length - 8
+  const labelWidth = (width - grid.left - grid.right) / bars.length - 8
   return {
-    height: 560,
+    height: 380,
     title: buildTitle(title),
-    grid: { left, right: left, top: 90, bottom: 110 },
+    grid,
     xAxis: {
       type: 'category',
       data: bars.map(({ label }) => label),
@@ -177,7 +174,7 @@ function buildTrendChart({ title, axis, bars }: Trend) {
           value: seconds,
           itemStyle: { color: ok ? colours.up : colours.down },
         })),
-        label: { show: true, position: 'top', ...font, fontSize: 14, formatter: '{c} s', backgroundColor: '#ffffff' },
+        label: { show: true, position: 'top', ...font, formatter: '{c} s', backgroundColor: '#ffffff' },
       },
     ],
   }

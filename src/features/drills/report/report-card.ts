@@ -3,14 +3,14 @@
  * JSON.
  *
  * The report compares each guest's prediction with what actually happened. Its title shows the longest downtime among
- * the guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 started in 73 s". Guests outside HA only
- * count if there are no others, because their downtime depends on when the node returns. Up to five earlier drills of
- * the same kind are listed for comparison.
+ * the guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 started; downtime 73 s". Guests outside
+ * HA only count if there are no others, because their downtime depends on when the node returns. Up to five earlier
+ * drills of the same kind are listed for comparison.
  */
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
-import { joinFirstNames } from '../../../core/cards/name-list.ts'
+import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { isSilence } from '../../../core/evidence/guest-condition.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
@@ -114,7 +114,7 @@ const describeSubject = (report: DrillReport, strings: Strings): string =>
 export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, strings: Strings): string =>
   interpolate(strings.ha.drill.headings[part], { subject: describeSubject(report, strings) })
 
-/** Builds a title such as `Drill passed: node pve1 shut down, web1 started in 73 s and answers again`. */
+/** Builds a title such as `Drill passed: node pve1 shut down, web1 answers again; downtime 73 s`. */
 function buildTitle(report: DrillReport, strings: Strings): string {
   const { titles, faults } = strings.ha.drill
   const kind = report.kind as DrillKind
@@ -127,7 +127,7 @@ function buildTitle(report: DrillReport, strings: Strings): string {
   return detail === '' ? title : `${title}, ${detail}`
 }
 
-/** Returns the part of the title after the comma, such as `still offline` or `web1 started in 73 s`. May be empty. */
+/** Returns the part of the title after the comma, such as `still offline` or `no downtime`. May be empty. */
 function describeTitleDetail(report: DrillReport, strings: Strings): string {
   const texts = strings.ha.drill.details
   // A failed drill without `backAt` never got its node or storage back, which matters more than any downtime.
@@ -192,18 +192,19 @@ export function summarizeReport(report: DrillReport, strings: Strings): NonNulla
   const texts = strings.ha.drill.result
   const { node, kind, guests } = report
   const nameAll = (group: readonly DrillGuest[]): string =>
-    joinFirstNames(
+    joinInSentence(
       group.map(({ name }) => name),
       getLanguage(strings),
     )
-  // Write one sentence per node that guests moved to, and one for those that waited for their own node.
+  // Write one sentence for the guests that took the same way, and one for those that waited for their own node.
   const uneventful = guests.filter(isUneventful)
   const moved = uneventful.filter(({ to }) => to !== undefined && to !== node)
   const waited = uneventful.filter((guest) => !moved.includes(guest))
 
-  const sentences = [...new Set(moved.map(({ to }) => to!))].map((to) => {
-    const group = moved.filter((guest) => guest.to === to)
-    return interpolate(plural(texts.moved, group.length), { guests: nameAll(group), to })
+  const sentences = [...Map.groupBy(moved, ({ to, end }) => `${to} ${end}`).values()].map((group) => {
+    const { to = '', end = to } = group[0]!
+    const sentence = plural(end === to ? texts.moved : texts.movedOn, group.length)
+    return interpolate(sentence, { guests: nameAll(group), to, end })
   })
   // If there is only one guest, the title already shows its downtime.
   if (waited.length > 0 && guests.length > 1) {

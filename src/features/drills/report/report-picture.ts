@@ -6,6 +6,7 @@
  * have times in seconds on Proxmox's clock, which we convert to milliseconds since the start of the drill.
  */
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { formatDay } from '../../../core/time.ts'
 import { nameFaultTarget } from '../order.ts'
@@ -64,18 +65,35 @@ export function drillBands(report: DrillReport, strings: Strings): Bands {
   const isSudden = kind === 'power' || kind === 'network' || kind === 'storage'
   const stateBeforeLoss = isSudden ? 'up' : 'leaving'
   const rows: BandRow[] = [{ name: target, spans: buildSpans(faultTimes, [stateBeforeLoss, 'down', 'up']) }]
-  for (const guest of guests) {
+  const shownGuests = selectGuests(guests)
+  for (const guest of shownGuests) {
     const isHanging = guest.predicted.outcome === 'stalls'
     rows.push(isHanging ? buildHangingRow(guest, faultTimes) : buildGuestRow(guest, toMs, endMs))
   }
 
-  const { axis, legend, storageStates } = strings.ha.drill.picture
+  const { axis, legend, storageStates, longest } = strings.ha.drill.picture
   const { offline, online } = storage === undefined ? strings.nodeStates : storageStates
   const marks: Bands['marks'] = []
   if (lostAt !== undefined) marks.push({ at: lostMs, label: `${target} ${offline}` })
   if (backAt !== undefined) marks.push({ at: backMs, label: `${target} ${online}` })
 
-  return { title: reportHeading('timeline', report, strings), axis, legend, to: endMs, rows, marks }
+  const titleLines = [reportHeading('timeline', report, strings)]
+  if (shownGuests !== guests) titleLines.push(interpolate(longest, { shown: maxGuestRows, count: guests.length }))
+  return { title: titleLines.join('\n'), axis, legend, to: endMs, rows, marks }
+}
+
+/** More rows would push the card's buttons off a phone's screen. The report's table has every guest. */
+const maxGuestRows = 5
+
+/** Returns all guests if they fit, and otherwise those that were down longest. One that never came back is first. */
+function selectGuests(guests: readonly DrillGuest[]): readonly DrillGuest[] {
+  if (guests.length <= maxGuestRows) return guests
+
+  const getDowntime = ({ downAt, upAt, downSeconds, probeSeconds }: DrillGuest): number => {
+    const isStillDown = downAt !== undefined && upAt === undefined
+    return isStillDown ? Number.MAX_SAFE_INTEGER : (downSeconds ?? probeSeconds ?? 0)
+  }
+  return guests.toSorted((a, b) => getDowntime(b) - getDowntime(a)).slice(0, maxGuestRows)
 }
 
 /** Builds the spans in which `states[i]` lasts from `times[i]` to `times[i + 1]`. Omits empty spans. */
@@ -104,8 +122,8 @@ function stateWithoutStorage({ probeSeconds, verdict }: DrillGuest): BandState {
   return verdict === 'went-on' ? 'up' : 'down'
 }
 
-function buildRow({ name, sid }: DrillGuest, spans: BandRow['spans'], downSeconds: number | undefined): BandRow {
-  const row: BandRow = { name: `${name} (${sid})`, spans }
+function buildRow({ name }: DrillGuest, spans: BandRow['spans'], downSeconds: number | undefined): BandRow {
+  const row: BandRow = { name, spans }
   if (downSeconds !== undefined) row.note = formatDowntime(downSeconds)
   return row
 }
@@ -120,7 +138,7 @@ export const describePicture = ({ guests }: DrillReport): string =>
     .join('; ')
 
 /** More bars than this would be unreadable on a phone. */
-const maxBars = 8
+const maxBars = 6
 
 /**
  * Builds a chart of the longest downtime in each of the latest drills, oldest first. Returns `undefined` if no drill
