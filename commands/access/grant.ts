@@ -10,6 +10,7 @@
  * `ours:yes`. The entry is written by workers/access/access-change.ts.
  */
 import { z } from 'zod'
+import { accessDependencies } from '../../src/cluster/access/dependencies.ts'
 import { changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
   affectsQuorumItself,
@@ -45,8 +46,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   alsoNeeds: ['access-approval'],
-  // Wait for earlier commands that change this user's permissions, a realm or a guest.
-  subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
+  ...accessDependencies,
   permissions: [
     readPermissions.guests,
     readPermissions.nodes,
@@ -72,6 +72,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  checkValues: ({ args }) => void parseAccessPath(args.path),
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { language } = caller
     const [facts, quorumTokens, resources, version] = await Promise.all([

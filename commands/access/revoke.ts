@@ -7,7 +7,9 @@
  *
  * Changing Quorum's own permissions requires `ours:yes`. The entries are removed by workers/access/access-change.ts.
  */
+
 import { z } from 'zod'
+import { accessDependencies } from '../../src/cluster/access/dependencies.ts'
 import { changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
   affectsQuorumItself,
@@ -33,8 +35,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   alsoNeeds: ['access-approval'],
-  // Wait for earlier commands that change this user's permissions, a realm or a guest.
-  subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
+  ...accessDependencies,
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   workers: [accessChange],
   args: z.object({
@@ -47,6 +48,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
+  checkValues: ({ args }) => void parseAccessPath(args.path),
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { language } = caller
     const [facts, quorumTokens, { nodes }] = await Promise.all([
