@@ -32,7 +32,9 @@ export interface ReadMessage {
 
 /** Splits a message into its lines, and parses each of them. */
 export function readMessage(message: TypedLine, catalogue: Catalogue): ReadMessage {
-  const { lines: texts, skipped } = splitBlock(message.text, catalogue)
+  // Only the web chat lets users leave out `/pve`, so only there can a bare row start another command.
+  const hasOptionalPrefix = message.target.startsWith('web:')
+  const { lines: texts, skipped } = splitBlock(message.text, catalogue, { hasOptionalPrefix })
   if (texts.length === 1) return { kind: 'separate-lines', lines: splitSentences(message, catalogue), skipped }
 
   const lines = texts.map((text) => parseLine(text, catalogue))

@@ -8,6 +8,8 @@
  * quotes, a free-text argument or a sentence. When in doubt we treat it as text, because a command that the user only
  * mentions must not run.
  *
+ * The web chat doesn't need `/pve`, so there a row that reads like a command starts one too.
+ *
  * Prose between the commands, such as "Then give it more cores:", is skipped and returned separately.
  */
 import { editDistance } from '../core/closest-matches.ts'
@@ -54,6 +56,11 @@ interface Word {
   beginsRow: boolean
 }
 
+interface BlockOptions {
+  /** Whether a row may start a command without `/pve`. */
+  hasOptionalPrefix?: boolean
+}
+
 interface Block {
   lines: string[]
   /** The prose that was found between and after the commands. */
@@ -64,13 +71,34 @@ interface Block {
  * Returns the commands in a pasted block, without bullets and comments. A message that doesn't contain at least two
  * commands is returned unchanged, as a single line.
  */
-export function splitBlock(text: string, catalogue: Catalogue): Block {
+export function splitBlock(text: string, catalogue: Catalogue, { hasOptionalPrefix }: BlockOptions = {}): Block {
   const whole: Block = { lines: [text], skipped: [] }
-  if (text.length > maxLineLength || !laterPrefix.test(text)) return whole
+  const mayHaveBareRows = hasOptionalPrefix === true && text.includes('\n')
+  const hasLaterPrefix = text.length <= maxLineLength && laterPrefix.test(text)
+  if (text.length > maxLineLength || !(hasLaterPrefix || mayHaveBareRows)) return whole
 
   const isFenced = /^[\s\p{Cf}]*(?:\/pve\s+)?```/iu.test(text)
-  const block = new BlockReader(isFenced ? text.replace(fence, ' ') : text, catalogue).read()
-  return block.lines.length > 1 ? block : whole
+  const block = new BlockReader(isFenced ? text.replace(fence, ' ') : text, catalogue, mayHaveBareRows).read()
+  if (block.lines.length <= 1) return whole
+
+  // Without any `/pve` to go by, a message that starts with a sentence is not a block.
+  return hasLaterPrefix || isCommandRow(block.lines[0]!, catalogue) ? block : whole
+}
+
+/**
+ * Returns whether a row is a command rather than a sentence. A row that starts with two words of a command counts even
+ * with a typo or surplus words, so that its block is rejected instead of run without it.
+ */
+function isCommandRow(row: string, catalogue: Catalogue): boolean {
+  if (sentence.test(row)) return false
+
+  const tokens = readTokens(row)
+  const found = catalogue.findExact(tokens)
+  if (found && !listSyntaxErrors(found).includes('left-over')) return true
+
+  const name = tokens.slice(0, 2).map(({ text }) => normalizeWord(text))
+  const spellings = name.length < 2 ? [] : [...catalogue.spellings.keys()].filter((words) => words.includes(' '))
+  return spellings.some((spelling) => isWithinOneTypo(name.join(' '), spelling))
 }
 
 /** Walks through a message word by word, sorting the words into commands, comments and prose. */
@@ -80,13 +108,15 @@ class BlockReader {
   readonly #words: readonly Word[]
   /** Whether the message still has its line breaks. */
   readonly #hasRows: boolean
+  readonly #mayHaveBareRows: boolean
   readonly #lines: string[] = []
   readonly #skipped: string[] = []
   /** The index of the current word in `#words`. */
   #position = 0
 
-  constructor(text: string, catalogue: Catalogue) {
+  constructor(text: string, catalogue: Catalogue, mayHaveBareRows: boolean) {
     this.#text = text
+    this.#mayHaveBareRows = mayHaveBareRows
     this.#catalogue = catalogue
     this.#words = listWords(text)
     this.#hasRows = this.#words.slice(1).some(({ beginsRow }) => beginsRow)
@@ -106,10 +136,11 @@ class BlockReader {
       } else if (this.#isProseAfterLine()) {
         this.#skipProse()
       } else {
+        const isAnnounced = isPrefix(word) || this.#startsBareRow(this.#position)
         const line = this.#takeLine()
-        // Only the first command may be missing its `/pve`, which the chat platform may have stripped.
+        // Otherwise only the first command may be missing its `/pve`, which the chat platform may have stripped.
         const hasLostPrefix = (): boolean => this.#lines.length === 0 && this.#resemblesCommand(readTokens(line))
-        if (!isPrefix(word) && !hasLostPrefix()) return { lines: [], skipped: [] }
+        if (!isAnnounced && !hasLostPrefix()) return { lines: [], skipped: [] }
         this.#lines.push(line)
       }
     }
@@ -122,9 +153,30 @@ class BlockReader {
    */
   #isProseAfterLine(): boolean {
     if (this.#lines.length === 0 || isPrefix(this.#words[this.#position])) return false
+    if (this.#startsBareRow(this.#position)) return false
 
     const prose = this.#findProse(this.#position)
     return prose !== undefined && !this.#isBareCommand(prose.text)
+  }
+
+  /** Returns whether the word at `position` starts a row that is a command without `/pve`, where that is allowed. */
+  #startsBareRow(position: number): boolean {
+    const row = this.#mayHaveBareRows && this.#hasRows ? this.#findProse(position) : undefined
+    // Leave out a comment at the end of the row, which may read like a sentence.
+    return row !== undefined && isCommandRow(row.text.replace(/\s(?:#+|\/\/)\s.*/, ''), this.#catalogue)
+  }
+
+  /** Returns whether a row without `/pve` starts at the current word, and ends the command `line`. */
+  #endsBeforeBareRow(line: string): boolean {
+    if (!this.#words[this.#position]!.beginsRow) return false
+
+    let position = this.#position
+    while (separator.test(this.#words[position]?.text ?? '')) position += 1
+    if (position === this.#words.length || !this.#startsBareRow(position)) return false
+
+    // The row is text if it may belong to a note, which can mention commands.
+    const found = this.#catalogue.findExact(readTokens(line))
+    return !line.endsWith(':') && !(found && endsInFreeText(found))
   }
 
   #skipProse(): void {
@@ -215,7 +267,7 @@ class BlockReader {
 
       const line = this.#text.slice(start, word.start).trimEnd()
       if (!this.#isBoundary(this.#position)) {
-        if (this.#isProseInsideLine(start)) return line
+        if (this.#endsBeforeBareRow(line) || this.#isProseInsideLine(start)) return line
         continue
       }
 

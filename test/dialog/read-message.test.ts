@@ -12,9 +12,26 @@ test.each([
   ['vm stop web1', 'separate-lines', ['vm stop']],
   ['restart web1\nhow full is pve1?', 'separate-lines', [undefined, undefined]],
   ['/pve vm stop web1\n/pve vm start web2', 'block', ['vm stop', 'vm start']],
+  ['vm set web2 memory:1G\nvm start web2', 'block', ['vm set', 'vm start']],
+  [
+    '```\n1. vm stop web1 # It is idle.\nThen start the other:\n2. `vm start web2`\n```',
+    'block',
+    ['vm stop', 'vm start'],
+  ],
+  ['/pve vm stop web1\nvm start web2\n/pve status', 'block', ['vm stop', 'vm start', 'status']],
+  ['vm stop web1\nvm strat web2', 'block', ['vm stop', undefined]],
+  ['vm set web2\nmemory:1G', 'separate-lines', ['vm set']],
+  ['incident note tried this\nvm stop web1', 'separate-lines', ['incident note']],
+  ['vm snapshot web1 description:"before\nvm stop web1"', 'separate-lines', ['vm snapshot']],
+  ['never run these\nvm stop web1\nvm stop web2', 'separate-lines', [undefined]],
 ])('%j is read as %s', (text, kind, paths) => {
   const read = readMessage(toTyped(text), catalogue)
   expect([read.kind, read.lines.map(({ entry }) => entry?.path)]).toEqual([kind, paths])
+})
+
+test('outside the web chat, a row without /pve starts no command', () => {
+  const typed = { ...toTyped('vm stop web1\nvm start web2'), target: 'slack:C1' }
+  expect(readMessage(typed, catalogue).kind).toBe('separate-lines')
 })
 
 test('a block is too long with one line more than the maximum', () => {

@@ -4,7 +4,7 @@
  * `orders/waiting/drop-line.ts` drops each line separately. The card of the first dropped line lists them all, and
  * replaces the cards of the others. `dialog/blocks/block-buttons.ts` handles the button.
  */
-import { defineTexts } from '../language.ts'
+import { defineTexts, interpolate } from '../language.ts'
 import type { Action, Message } from '../message.ts'
 import type { Order, PendingOrders } from '../order.ts'
 import { laterCardOfBlock } from './card-keys.ts'
@@ -12,11 +12,11 @@ import type { BlockOffer, Card } from './outbox.ts'
 
 const texts = defineTexts({
   en: {
-    rest: 'The block has stopped. Not run:',
+    stopped: 'The block stopped: {count} lines not run',
     goOn: 'Continue with the rest',
   },
   es: {
-    rest: 'El bloque se detuvo. No se ejecutó:',
+    stopped: 'El bloque se detuvo: {count} líneas sin ejecutar',
     goOn: 'Continuar con el resto',
   },
 })
@@ -48,10 +48,11 @@ export async function presentRestOfBlock(
 
   const localTexts = texts[order.language]
   const lines = [order.formLine ?? order.line, ...(await listLinesDroppedWith(order, stores))]
-  const text = `${localTexts.rest}\n${listBlockLines(lines)}`
+  const title = interpolate(localTexts.stopped, { count: lines.length })
 
   const continueButton: Action = { id: continueAction, label: localTexts.goOn, style: 'primary' }
-  return { message: { ...dropped, text, actions: [continueButton] }, block: { lines, after: order.follows } }
+  const message: Message = { ...dropped, title, text: listBlockLines(lines), actions: [continueButton] }
+  return { message, block: { lines, after: order.follows } }
 }
 
 /** Formats command lines as a bulleted list for a card. */
@@ -83,7 +84,9 @@ async function findFirstDroppedCard(order: Order, obstacleCard: string, stores: 
 
     // Read the pending order before the card, because it is only removed after the card shows that it was dropped.
     const isWaiting = (await stores.pendingOrders.find(card))?.kind === 'wait'
-    const isDropped = (await stores.outbox.find(card))?.message.error?.code === 'line-dropped'
+    const stored = await stores.outbox.find(card)
+    // The card of a block that was continued no longer has its error.
+    const isDropped = stored?.message.error?.code === 'line-dropped' || stored?.block !== undefined
     const willBeDropped = isWaiting && obstacleIndex >= 0 && index > obstacleIndex
     if (!isDropped && !willBeDropped) break
     firstCard = card

@@ -8,7 +8,7 @@
  * even if two users click at the same time.
  */
 import { type BlockOffer, type Card, CardStage } from '../../core/cards/outbox.ts'
-import { continueAction, listBlockLines, quoteLine } from '../../core/cards/rest-of-block.ts'
+import { continueAction, quoteLine } from '../../core/cards/rest-of-block.ts'
 import { UserError } from '../../core/errors.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { readVmidEvents } from '../../core/guests/guest-history.ts'
@@ -28,12 +28,12 @@ import { timeStepMs, toLinesOfBlock } from './block-lines.ts'
 
 const texts = defineTexts({
   en: {
-    continued: '{who} has continued with:',
+    continued: '{who} continued the block',
     repeated: 'The block runs again',
     notRepeated: 'The block was not run again',
   },
   es: {
-    continued: '{who} continuó con:',
+    continued: '{who} continuó el bloque',
     repeated: 'El bloque se ejecuta otra vez',
     notRepeated: 'El bloque no se ejecutó otra vez',
   },
@@ -66,13 +66,10 @@ function findBlockClick(card: Card, click: Click, locale: Locale, services: Disp
 
     const startedCards = await runLines(card, offer, click, locale, services)
     const started: Card = { ...card, block: { ...offer, startedCards } }
-    // `confirm` is "Run it again". For "Continue with the rest", keep the card, but remove its buttons and say who
-    // continued.
-    if (click.action === 'confirm') return closeCard(started, { title: strings.repeated, state: 'info' }, services)
-
-    const { actions: _actions, ...messageWithoutButtons } = message
-    const text = `${interpolate(strings.continued, { who: access.nameOf(click.identity) })}\n${listBlockLines(offer.lines)}`
-    await closeCard(started, { ...messageWithoutButtons, text }, services)
+    // `confirm` is "Run it again". The card no longer lists the lines, because each now has its own card.
+    const who = access.nameOf(click.identity)
+    const title = click.action === 'confirm' ? strings.repeated : interpolate(strings.continued, { who })
+    await closeCard(started, { title, state: 'info' }, services)
   }
   return { line, isRepeatable: true, take: () => take(block) }
 }
