@@ -120,7 +120,8 @@ async function locateVolume(context: Context): Promise<LocatedVolume> {
 
     const existingVolids = volumes.map(({ volume }) => volume.volid)
     const similar = closestMatches(volid, existingVolids)
-    if (similar.length > 0) throw userError('no-volume-near', { volid, storage, near: similar.join(', ') })
+    if (similar.length > 0)
+      throw userError('no-volume-near', { volid, given: volid, storage, near: similar.join(', ') })
     throw userError('no-volume', { volid, storage })
   }
 

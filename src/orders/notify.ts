@@ -180,11 +180,13 @@ export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void>
   return showDueNote(job, { title, state: 'info' }, CardStage.running, outbox)
 }
 
+export const titleFailure = ({ title, language }: OrderedJob): string => interpolate(texts[language].failed, { title })
+
 /** Notifies the requester of a job's result. For a scheduled job, also shows the result in its status message. */
 export async function notifyOfResult(job: OrderedJob, result: Message, outbox: Outbox): Promise<void> {
   const { title, state, error } = result
   const message: Message = { title, state }
-  if (state === 'failed') message.title = interpolate(texts[job.language].failed, { title })
+  if (state === 'failed') message.title = titleFailure(job)
   if (error) message.text = error.says
 
   await showDueNote(job, { ...message, text: message.text ?? result.text ?? '' }, CardStage.final, outbox)

@@ -5,6 +5,7 @@
  * The result has two parts: `says` explains what went wrong, and `hint` suggests what to do next.
  */
 
+import { titleError } from '../core/cards/error-card.ts'
 import { type ErrorText, type Unavailable, UserError } from '../core/errors.ts'
 import { getLanguage, interpolate, interpolateUnchecked } from '../core/language.ts'
 import type { Message, MessageError } from '../core/message.ts'
@@ -115,17 +116,21 @@ export function toMessageError(
   return described
 }
 
-/** Builds an error message. Its state is `refused` for a user error, and `failed` if a service was unavailable. */
+/**
+ * Builds an error message. Its state is `refused` for a user error, and `failed` if a service was unavailable. Its
+ * title is the error's reason, unless `context` has one.
+ */
 export function errorMessage(
   strings: Strings,
   ownErrors: OwnErrors,
   error: UserError | Unavailable,
-  context: Values & { title: string },
+  context: Values & { title?: string } = {},
 ): Message {
+  const described = toMessageError(strings, ownErrors, error, context)
   return {
-    title: context.title,
+    title: context.title ?? titleError(described, undefined, getLanguage(strings)),
     state: error instanceof UserError ? 'refused' : 'failed',
-    error: toMessageError(strings, ownErrors, error, context),
+    error: described,
   }
 }
 

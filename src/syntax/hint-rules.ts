@@ -23,15 +23,52 @@ export interface HintRule {
    * `confirmation` if it changes more than the line mentions.
    */
   opens?: 'form' | 'confirmation'
+  /** The error's value that lists the words that the user may have meant by `given`. See corrections.ts. */
+  similarWordsIn?: string
+  /** Like `similarWordsIn`, for a value that lists all valid words. */
+  validWordsIn?: string
 }
 
 const withoutTime: HintRule = { removes: ['at'] }
+const didYouMean: HintRule = { similarWordsIn: 'near' }
 const asCopy: HintRule = { removes: ['overwrite'] }
 
 /**
  * The rules by error code. A key such as `vm rollback:not-of-day` only applies to that command, and takes precedence.
  */
 export const hintRules: Readonly<Record<string, HintRule>> = {
+  // A mistyped word.
+  'access-role': { validWordsIn: 'roles' },
+  'access-who': { validWordsIn: 'near' },
+  'access-wish': { validWordsIn: 'wishes' },
+  'ambiguous-guest': { similarWordsIn: 'vmids' },
+  'bad-argument': { validWordsIn: 'options' },
+  'blueprint-unknown': { validWordsIn: 'files' },
+  'guest-names-unknown-near': didYouMean,
+  'no-storage-near': didYouMean,
+  'no-such-image-near': didYouMean,
+  'no-such-iso-near': didYouMean,
+  'no-such-node': { validWordsIn: 'nodes' },
+  'no-such-subject': { validWordsIn: 'names' },
+  'no-volume-near': didYouMean,
+  'not-for-backups': { validWordsIn: 'storages' },
+  'unknown-argument-near': didYouMean,
+  'unknown-bridge': { validWordsIn: 'bridges' },
+  'unknown-cluster': { validWordsIn: 'clusters' },
+  'unknown-content': { validWordsIn: 'contents' },
+  'unknown-guest-near': didYouMean,
+  'unknown-node': { validWordsIn: 'nodes' },
+  'unknown-person-near': { similarWordsIn: 'names' },
+  'unknown-realm': { validWordsIn: 'realms' },
+  'unknown-storage': { validWordsIn: 'storages' },
+  'unknown-template': { validWordsIn: 'templates' },
+
+  // The hint's value is only an example.
+  'bad-path': { opens: 'form' },
+  'gateway-without-address': { opens: 'form' },
+  'nothing-given': { opens: 'form' },
+  'outside-pools': { opens: 'confirmation' },
+
   // The command can't be scheduled, so offer to run it now.
   'at-acts-at-once': withoutTime,
   'at-needs-person': withoutTime,
@@ -61,10 +98,10 @@ export const hintRules: Readonly<Record<string, HintRule>> = {
 
   // High availability.
   'ha-already': { replacement: 'ha set' },
-  'ha-bad-nodes': { opens: 'confirmation' },
   'ha-error-first': { isEarlierStep: true },
   'ha-is-blocked': { isEarlierStep: true },
   'ha-no-failback': { opens: 'confirmation' },
+  'ha set:ha-not-under': { replacement: 'ha add' },
   'ha-no-nodes': { opens: 'form' },
   'ha-two-preferences': { opens: 'confirmation' },
   'ha-unknown-node': { opens: 'confirmation' },

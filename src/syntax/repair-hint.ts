@@ -11,7 +11,7 @@
 import { UserError } from '../core/errors.ts'
 import type { MessageError } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
-import { findChangingArgument } from '../core/values/args.ts'
+import { describeArg, findArg, findChangingArgument } from '../core/values/args.ts'
 import { readsAt } from './at-argument.ts'
 import type { Catalogue, Entry, Found } from './catalogue.ts'
 import { findHintRule, type HintRule } from './hint-rules.ts'
@@ -47,18 +47,30 @@ export function toRefusedLine(
 /** A command suggested by a hint, which can be shown as a button. */
 export interface Suggestion {
   entry: Entry
-  /** The command line as it appears in the original hint. */
-  written: string
   /** The command line with the user's arguments merged in. */
   line: string
-  /** The arguments of `line` that have real values rather than placeholders. The hint's arguments come first. */
+  /** The arguments of `line` that have real values rather than placeholders. */
   values: Arguments
-  /** The names of the typed arguments that `line` drops. Empty unless `line` corrects the rejected command. */
-  removed: readonly string[]
+  /** Set if `line` is the rejected command with other arguments. */
+  difference?: Difference | undefined
+  /** Set if `line` drops typed arguments that its label won't mention. */
+  dropsArguments?: boolean
+  /** Set if `line` is one of several corrections that are equally likely. */
+  isGuess?: boolean
   /** Whether `line` can be sent as is. If not, the user has to fill in a placeholder or correct a value. */
   isComplete: boolean
   /** What the button opens before running the command. */
   opens: NonNullable<HintRule['opens']> | 'nothing'
+}
+
+/** How a corrected command differs from the one that the user typed. */
+export interface Difference {
+  /** The arguments that are new or have another value. */
+  changed: Arguments
+  /** The names of the typed arguments that are dropped, except for those that a new argument replaces. */
+  removed: readonly string[]
+  /** Whether a changed value takes the place of something that the user typed. */
+  isReplacement: boolean
 }
 
 export interface RepairedHint {
@@ -67,7 +79,7 @@ export interface RepairedHint {
 }
 
 /** Argument values as text, by argument name. Includes `cluster`, `at` and `explain`. */
-type Arguments = Readonly<Record<string, string>>
+export type Arguments = Readonly<Record<string, string>>
 
 /** What we know about the rejected command, and the rule for its error code. */
 interface Refusal {
@@ -83,30 +95,43 @@ interface Refusal {
  * that can become buttons.
  */
 export function repairHint(error: MessageError, refused: RefusedLine | undefined, catalogue: Catalogue): RepairedHint {
-  const invalid = Object.keys(error.fields ?? {})
-  if (refused?.isPastDue) invalid.push('at')
-
   const refusal = refused && {
     entry: refused.entry,
-    typed: toArguments(refused.given),
+    typed: omit(toArguments(refused.given), refused.isPastDue ? ['at'] : []),
     rule: findHintRule(refused.entry.file, error.code),
-    invalid,
+    invalid: Object.keys(error.fields ?? {}),
   }
   const suggest = (written: string): Suggestion | undefined => suggestLine(written, refusal, catalogue)
 
-  // A hint is either just a command line, or a text that mentions commands.
+  // A hint is either just a command line, or a text that mentions commands, or it names an argument to add.
   const wholeHintSuggestion = error.hint.includes('`') ? undefined : suggest(error.hint)
-  const { hint, found } = wholeHintSuggestion
+  const withCommands = wholeHintSuggestion
     ? { hint: wholeHintSuggestion.line, found: [wholeHintSuggestion] }
     : repairText(error.hint, suggest, catalogue)
+  const hasNoCommand = withCommands.found.length === 0
+  const { hint, found } = refusal && hasNoCommand ? repairArgument(withCommands.hint, refusal, catalogue) : withCommands
 
   const unique = [...new Map(found.map((suggestion) => [suggestion.line, suggestion])).values()]
   const suggestions = unique.filter(({ isComplete, opens }) => isComplete || opens === 'form')
-  return { error: { ...error, hint, commands: listCompleteLines(suggestions) }, suggestions }
+  return { error: { ...error, hint, commands: listCompleteLines(suggestions, hint) }, suggestions }
 }
 
-export const listCompleteLines = (suggestions: readonly Suggestion[]): string[] =>
-  suggestions.filter(({ isComplete }) => isComplete).map(({ line }) => line)
+/** Suggests the typed command with the argument that ends the hint, as in "Choose that node: node:pve2". */
+function repairArgument(hint: string, refusal: Refusal, catalogue: Catalogue): { hint: string; found: Suggestion[] } {
+  const argument = /(?:^|: )([a-z]+:\S+)$/.exec(hint)?.[1]
+  if (argument === undefined) return { hint, found: [] }
+
+  // Keep the argument that caused the error, such as `user:`, because the added one makes it valid.
+  const suggestion = suggestLine(`${refusal.entry.path} ${argument}`, { ...refusal, invalid: [] }, catalogue)
+  if (!suggestion?.difference) return { hint, found: [] }
+
+  const isWholeHint = hint === argument && suggestion.opens === 'nothing'
+  return { hint: isWholeHint ? suggestion.line : hint, found: [suggestion] }
+}
+
+/** Returns the suggested commands that the hint spells out, and that can be sent as they are. */
+export const listCompleteLines = (suggestions: readonly Suggestion[], hint: string): string[] =>
+  suggestions.filter(({ isComplete, line }) => isComplete && hint.includes(line)).map(({ line }) => line)
 
 /**
  * Rewrites the commands in a hint's text, both in backticks and in plain sentences. If the text has any backticks,
@@ -153,6 +178,12 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const hinted = found && parseHintedArguments(found)
   if (!hinted) return undefined
 
+  // Override a warning on the typed command if it allows that. Shared errors suggest `ha add 105 anyway:true`, which
+  // would leave out the group of `ha group set web guests:105`.
+  const isOtherOverride = refusal && 'anyway' in hinted.values && found.entry.file !== refusal.entry.file
+  if (isOtherOverride && findArg(refusal.entry.command.args, 'anyway'))
+    return suggestLine(writeArguments(refusal.entry, { ...refusal.typed, anyway: 'true' }), refusal, catalogue)
+
   // If the suggestion corrects the rejected command, merge the user's arguments into those of the hint.
   const { entry } = found
   const isCorrection = refusal !== undefined && replacesRejectedCommand(entry, hinted.values, refusal)
@@ -171,19 +202,51 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const filled = omit(merged, Object.keys(merged).filter(isUnfilled))
   const isComplete = hasSameArguments(filled, merged) && isAccepted(line, catalogue)
 
-  const removed = isCorrection ? listRemoved(merged, refusal) : []
-  // Spreading the hint's arguments first only affects the order of the keys, so that a label starts with the
-  // correction.
-  const values = { ...pick(filled, Object.keys(hinted.values)), ...filled }
-  const opens = chooseOpens({ entry, values, isComplete, isCorrection }, refusal)
-  return { entry, written, line, values, removed, isComplete, opens }
+  const opens = chooseOpens({ entry, values: filled, isComplete, isCorrection }, refusal)
+  const suggestion: Suggestion = { entry, line, values: filled, isComplete, opens }
+  if (!isCorrection) return suggestion
+
+  const isSameCommand = entry.file === refusal.entry.file
+  if (isSameCommand) suggestion.difference = findDifference(merged, refusal)
+  // A label's "instead" can stand for one dropped argument, but the title of another command stands for none.
+  const unnamedCount = listRemoved(merged, refusal).length - (suggestion.difference?.removed.length ?? 0)
+  suggestion.dropsArguments = unnamedCount > (isSameCommand ? 1 : 0)
+  return suggestion
+}
+
+/** Compares a correction's arguments with the typed ones. Returns `undefined` if they mean the same. */
+function findDifference(merged: Arguments, refusal: Refusal): Difference | undefined {
+  const { entry, typed, rule } = refusal
+  const changedNames = Object.keys(merged).filter((name) => !isSameValue(entry, name, typed[name], merged[name]!))
+  const dropped = listRemoved(merged, refusal)
+  if (changedNames.length + dropped.length === 0) return undefined
+
+  // "Use Debian 13 instead" already says that the template is dropped. What a rule removes is always named.
+  const isSwap = changedNames.length > 0 && dropped.length > 0 && !rule.removes && !dropped.includes('at')
+  return {
+    changed: pick(merged, changedNames),
+    removed: isSwap ? [] : dropped,
+    isReplacement: isSwap || changedNames.some((name) => name in typed),
+  }
+}
+
+/** Returns whether a hint's value only spells the typed one differently, as `true` does for `yes`. */
+function isSameValue({ command }: Entry, name: string, typed: string | undefined, hinted: string): boolean {
+  const schema = findArg(command.args, name)
+  if (typed === undefined || schema === undefined) return typed === hinted
+
+  // Hints refer to the typed guest by its VMID.
+  if (describeArg(schema).kind === 'guest' && /^\d+$/.test(hinted)) return true
+  const normalize = (value: string): string => JSON.stringify(schema.safeParse(value).data ?? value).toLowerCase()
+  return normalize(typed) === normalize(hinted)
 }
 
 const prefixPattern = /^\/?pve /
 
 export const withoutPrefix = (line: string): string => line.replace(prefixPattern, '')
 
-function findCommand(line: string, catalogue: Catalogue): Found | undefined {
+/** Returns the command that a line starts with, or `undefined` if there is none. */
+export function findCommand(line: string, catalogue: Catalogue): Found | undefined {
   try {
     return catalogue.findExact(tokenize(withoutPrefix(line)))
   } catch (error) {
@@ -261,13 +324,12 @@ function chooseOpens(
 ): Suggestion['opens'] {
   if (!isComplete) return isCorrection ? 'form' : 'nothing'
   if (entry.command.risk === 'reads') return 'nothing'
-  // Ask before overriding a warning with different arguments. After `ha group create`, for example,
-  // `ha add 105 anyway:true` looks like the original request but leaves out the group.
+  // Ask before another command overrides a warning, because it may do less than the user asked for.
   if (refusal && !isCorrection && 'anyway' in values) return 'confirmation'
   return refusal?.rule.opens ?? 'nothing'
 }
 
-function toArguments({ values, at, cluster, explain }: GivenArguments): Arguments {
+export function toArguments({ values, at, cluster, explain }: GivenArguments): Arguments {
   const all = { ...values }
   if (at !== undefined) all.at = at
   if (cluster !== undefined) all.cluster = cluster
@@ -298,7 +360,7 @@ const hasPlaceholder = (text: string): boolean => placeholderPattern.test(text)
  * Returns whether `line` is a command with valid arguments. Missing arguments are fine, because the command then opens
  * its form.
  */
-function isAccepted(line: string, catalogue: Catalogue): boolean {
+export function isAccepted(line: string, catalogue: Catalogue): boolean {
   const found = findCommand(line, catalogue)
   if (!found) return false
 

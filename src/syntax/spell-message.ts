@@ -5,6 +5,7 @@
  * final pass finds commands and argument keys, both in backticks and in plain sentences, and translates ("spells")
  * them. It must leave lookalikes alone: shell commands, YAML, volume IDs, and records of what a user typed.
  */
+import { withRewordedError } from '../core/cards/error-card.ts'
 import type { Language } from '../core/language.ts'
 import type { Action, Field, Message, MessageError } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
@@ -41,8 +42,8 @@ const placeholders: Readonly<Record<string, string>> = {
 }
 
 /**
- * Returns the message with its commands translated. Titles, logs, action IDs and error codes are left alone, and an
- * English message is returned unchanged.
+ * Returns the message with its commands translated. Logs, action IDs, error codes and titles other than an error's are
+ * left alone, and an English message is returned unchanged.
  */
 export function spellMessage(message: Message, language: Language, catalogue: Catalogue): Message {
   return language === 'en' ? message : new Speller(language, catalogue).spellMessage(message)
@@ -64,9 +65,8 @@ class Speller {
     if (text) spelled.text = this.#spellText(text)
     if (fields) spelled.fields = fields.map((field) => this.#spellField(field))
     if (table) spelled.table = { ...table, rows: table.rows.map((row) => this.#spellRow(row)) }
-    if (error) spelled.error = this.#spellError(error)
     if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
-    return spelled
+    return error ? withRewordedError(spelled, this.#spellError(error)) : spelled
   }
 
   #spellField(field: Field): Field {

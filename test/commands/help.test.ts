@@ -115,8 +115,8 @@ describe('the hint of a refusal', () => {
   test.each([
     ['vm show nothing-like-it', ['vm list']],
     ['vm set web1 memory:much', ['help vm set']],
-    ['vm set web1 memry:2G', ['help vm set']],
-    ['vm list cluster:elsewhere', []],
+    ['vm set web1 memry:2G', ['vm set web1 memory:2G', 'help vm set']],
+    ['vm list cluster:elsewhere', ['vm list cluster:main']],
   ])('%s has the buttons %j', async (line, lines) => expect(linesOf(await harness.say(line))).toEqual(lines))
 
   test('is in Spanish for a Spanish reader, with the same code and action id', async () => {
@@ -125,7 +125,7 @@ describe('the hint of a refusal', () => {
     expect(card.error).toMatchObject({ code: 'bad-argument', hint: 'ayuda vm cambiar', commands: ['ayuda vm cambiar'] })
     expect(card.error?.fields?.memory).toMatch(/^memoria: «mucha»/)
     expect(card.actions).toEqual([
-      { id: 'run.help.vm.set', label: 'Ayuda: Cambiar un guest', line: 'ayuda vm cambiar' },
+      { id: 'run.help.vm.set', label: 'Ayuda: Cambiar un guest', line: 'ayuda vm cambiar', style: 'primary' },
     ])
   })
 

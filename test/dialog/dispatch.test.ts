@@ -25,14 +25,10 @@ describe.concurrent('the refusal of a button', () => {
     return click(identity, 'c-1', button.id)
   }
 
-  test('shows a user without a role only its label', async () => {
+  test('says the reason, and none of the arguments that the card may hide', async () => {
     const refusal = await pressAs('web:stranger')
-    expect(refusal).toMatchObject({ title: 'Change it', error: { code: 'not-allowed' } })
+    expect(refusal).toMatchObject({ title: 'toy change needs the role operator', error: { code: 'not-allowed' } })
     expect(JSON.stringify(refusal)).not.toContain('hidden-name')
-  })
-
-  test('shows a viewer its command', async () => {
-    expect((await pressAs('web:eva'))?.title).toBe('toy change 100 node:hidden-name')
   })
 })
 

@@ -43,7 +43,7 @@ describe.concurrent('middleware', () => {
     services.middleware = [append('outer'), append('inner')]
 
     expect((await message(await say('web:eva', 'toy read')))?.title).toBe('read main inner outer')
-    expect((await message(await say('web:eva', 'toy act')))?.title).toBe('toy act inner outer')
+    expect((await message(await say('web:eva', 'toy act')))?.title).toBe('toy act needs the role operator inner outer')
   })
 })
 

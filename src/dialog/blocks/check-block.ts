@@ -6,20 +6,21 @@
  * creates. A missing argument isn't a mistake, because the user is then asked for it in a form.
  */
 import { answerCardKey } from '../../core/cards/card-keys.ts'
+import { titleError } from '../../core/cards/error-card.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { refuseAll, UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import { readDueAtMs } from '../../orders/due-order.ts'
 import type { DispatchServices, Line, TypedLine } from '../../orders/events.ts'
-import { shortTitle } from '../../orders/order-card.ts'
 import { readLocale } from '../../orders/read-order.ts'
-import { errorMessage } from '../../syntax/error-message.ts'
+import { errorMessage, toMessageError } from '../../syntax/error-message.ts'
 import { argumentFaults, convertArguments } from '../../syntax/parse.ts'
 import type { ParsedLine } from '../../syntax/parse-line.ts'
 import { toBareLine } from '../../syntax/pasted.ts'
 import { maxBlockLines } from '../../syntax/pasted-block.ts'
-import { listCompleteLines, repairHint } from '../../syntax/repair-hint.ts'
+import { repairHint } from '../../syntax/repair-hint.ts'
 import { auditRefusal, postReply, toRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
 import { answerAsNotRun, type BlockVerdict } from './block-lines.ts'
@@ -44,8 +45,7 @@ export async function refuseLongBlock(
   const { identity, target, thread, text } = typed
   const locale = await readLocale(typed, services)
   const error = new UserError('long-block', { count: lines.length, most: maxBlockLines })
-  const line = shortTitle(`${lines[0]?.text} …`)
-  const message = errorMessage(services.strings[locale.language], {}, error, { title: line })
+  const message = errorMessage(services.strings[locale.language], {}, error)
 
   await services.audit({ kind: 'refused', who: identity, target, result: error.code })
   const request = { identity, target, thread, card: answerCardKey(typed, services), line: text, locale }
@@ -100,8 +100,10 @@ function checkLine({ typed, parsed }: Line, locale: Locale, services: DispatchSe
   const { command, path } = entry
   const faults = argumentFaults(given, command)
   refuseAll(faults.filter(({ code }) => code !== 'missing-argument'))
-  if (faults.length === 0)
-    command.checkValues?.({ args: convertArguments(given, command), userError: UserError.unchecked })
+  if (faults.length === 0) {
+    const context = { args: convertArguments(given, command), userError: UserError.unchecked, services }
+    command.checkValues?.(context)
+  }
   // If the command is scheduled for later, check its time too. `readDueAtMs` throws if the time is invalid.
   if (given.at === undefined) return
 
@@ -135,13 +137,12 @@ async function refuseLine(
   const { entry } = parsed
   await auditRefusal(request, { path: entry?.path, result: fault.code }, services)
 
-  const line = shortTitle(request.line)
   const commandErrors = entry?.command.text[locale.language].errors
-  const values = { title: line, command: entry?.path ?? '', line: toBareLine(request.line), identity }
-  const message = { ...errorMessage(services.strings[locale.language], commandErrors, fault, values), text }
+  const values = { command: entry?.path ?? '', line: toBareLine(request.line), identity }
+  const described = toMessageError(services.strings[locale.language], commandErrors, fault, values)
   // Add corrected commands to the error's hint, where we can suggest any.
   const refused = parsed.entry && { entry: parsed.entry, given: parsed.given }
-  const { error, suggestions } = repairHint(message.error!, refused, services.catalogue)
-  message.error = { ...error, commands: listCompleteLines(suggestions) }
+  const { error } = repairHint(described, refused, services.catalogue)
+  const message: Message = { title: titleError(error, undefined, locale.language), state: 'refused', text, error }
   await postReply({ message, onlyTo: identity }, request, services)
 }

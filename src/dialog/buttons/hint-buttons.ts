@@ -5,6 +5,7 @@
  * We only offer buttons that the user's role allows, and they act on the same cluster as the rejected command.
  */
 import type { Card } from '../../core/cards/outbox.ts'
+import { type Unavailable, UserError } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import type { Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -15,6 +16,7 @@ import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { toCommandScope } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
+import { suggestCorrections } from '../../syntax/corrections.ts'
 import type { OwnErrors } from '../../syntax/error-message.ts'
 import { fixButtons } from '../../syntax/labels/fix-buttons.ts'
 import type { ParsedLine } from '../../syntax/parse-line.ts'
@@ -24,18 +26,20 @@ import { listCompleteLines, repairHint, type Suggestion } from '../../syntax/rep
 interface Refusal {
   conversation: Conversation
   parsed: ParsedLine
+  /** The error itself, which may list the words that the user could have meant. */
+  cause?: UserError | Unavailable
   strings: Strings
   /** The command's own error texts, which take precedence over the shared ones. */
   own: OwnErrors
 }
 
 /**
- * Returns the card fields for an error message, with a button for each command in its hint. Skips commands that the
- * user's role doesn't allow, or for which we can't determine the cluster.
+ * Returns the card fields for an error message, with a button for each correction of a mistyped word and each
+ * command in its hint. Skips commands that the user's role doesn't allow, or whose cluster we can't determine.
  */
 export async function withHintButtons(
   message: Message,
-  { conversation, parsed, strings, own }: Refusal,
+  { conversation, parsed, cause, strings, own }: Refusal,
   services: DispatchServices,
 ): Promise<Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>> {
   if (!message.error) return { message }
@@ -47,17 +51,27 @@ export async function withHintButtons(
   const findClusterOf = ({ values }: Suggestion) =>
     findCluster(values.cluster ?? refused?.given.cluster, conversation, services)
 
+  const corrections = parsed.entry && cause instanceof UserError ? suggestCorrections(cause, parsed, catalogue) : []
+  // Once we have a better correction, skip the hint's, which only takes the first valid value.
+  const hinted = repaired.suggestions.filter(({ difference }) => corrections.length === 0 || !difference)
+
   const suggestions: Suggestion[] = []
-  for (const suggestion of repaired.suggestions) {
+  for (const suggestion of [...corrections, ...hinted]) {
     const isAllowed = await canRun(suggestion.entry, await findClusterOf(suggestion), conversation, services)
     if (isAllowed) suggestions.push(suggestion)
   }
 
-  const error = { ...repaired.error, commands: listCompleteLines(suggestions) }
+  const isHintReplaced =
+    hinted.length < repaired.suggestions.length && repaired.error.commands?.[0] === repaired.error.hint
+  const hint = isHintReplaced ? corrections[0]!.line : repaired.error.hint
+  const error = { ...repaired.error, hint, commands: listCompleteLines(suggestions, hint) }
   const [first] = suggestions
   if (!first) return { message: { ...message, error } }
 
-  const actions = fixButtons({ error, suggestions }, { refused, strings, own, catalogue })
+  const actions = fixButtons({ error, suggestions }, { strings, own, catalogue })
+  // Highlight no guess while there is a button that is sure to work, such as the one that lists the nodes.
+  const sureButton = actions[suggestions.findIndex(({ isGuess }) => !isGuess)]
+  if (first.isGuess && sureButton) sureButton.style = 'primary'
   const messageWithButtons = { ...message, error, actions }
   const cluster = await findClusterOf(first)
 

@@ -6,12 +6,14 @@
  */
 
 import { answerCardKey } from '../../core/cards/card-keys.ts'
+import { titleError } from '../../core/cards/error-card.ts'
 import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
-import { type Action, type ActionId, opensForm, type Target } from '../../core/message.ts'
+import { type Action, type ActionId, type Message, opensForm, type Target } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
-import { any, type Identity } from '../../core/roles.ts'
+import { redact } from '../../core/redact.ts'
+import type { Identity } from '../../core/roles.ts'
 import { putReply } from '../../orders/audience.ts'
 import type { Click, DispatchServices, Line, TypedLine } from '../../orders/events.ts'
 import { withAskButton } from '../../orders/flow/ask-for-role.ts'
@@ -20,6 +22,8 @@ import { aroundReply, type FailedLine, type Reply } from '../../orders/middlewar
 import { shortTitle } from '../../orders/order-card.ts'
 import { formatFormLine } from '../../orders/request.ts'
 import { errorMessage } from '../../syntax/error-message.ts'
+import { titleAct } from '../../syntax/labels/act-titles.ts'
+import { chooseErrorButtons, markHintOnButton } from '../../syntax/labels/fix-buttons.ts'
 import { type ParsedLine, parseLine } from '../../syntax/parse-line.ts'
 import { toBareLine } from '../../syntax/pasted.ts'
 import { withHintButtons } from '../buttons/hint-buttons.ts'
@@ -36,6 +40,11 @@ export interface UserRequest {
   line: string
   /** The result of parsing `line`, if that has been done already. */
   parsed?: ParsedLine
+  /**
+   * Set if an error's card must say which command it is about, because that is one line of a block or our reading of a
+   * sentence.
+   */
+  quotesLine?: boolean
   action?: ActionId
   locale: Locale
   /** Set if the channel has already seen the card, so that an error on it isn't made private. */
@@ -50,7 +59,9 @@ export interface UserRequest {
 /** Returns the details needed to reply to a line. */
 export function toRequest({ typed, parsed }: Line, locale: Locale, services: DispatchServices): UserRequest {
   const { identity, target, thread } = typed
-  return { identity, target, thread, card: answerCardKey(typed, services), line: parsed.text, parsed, locale }
+  const quotesLine = typed.laterLines !== undefined || typed.text !== parsed.text
+  const card = answerCardKey(typed, services)
+  return { identity, target, thread, card, line: parsed.text, parsed, quotesLine, locale }
 }
 
 /** Posts a reply on the request's card, in the request's thread if it has one. */
@@ -106,7 +117,24 @@ export async function replyWithError(
   const failed: FailedLine = { kind: 'error', line: { typed, parsed }, locale, error, errorTexts }
 
   const reply = await aroundReply(failed, services, (cause) => buildErrorReply(cause, request, changes, services))
-  await postReply(reply, request, services)
+  await postReply({ ...reply, message: finishErrorCard(reply.message, request, services) }, request, services)
+}
+
+/** Chooses among the buttons that the hint and the features have added, and names the command where that helps. */
+function finishErrorCard(message: Message, request: UserRequest, services: DispatchServices): Message {
+  const { error, actions = [] } = message
+  if (!error) return message
+
+  const buttons = chooseErrorButtons(actions)
+  const finished: Message = { ...message, error: markHintOnButton(error, buttons) }
+  if (buttons.length > 0) finished.actions = buttons
+
+  // A public card has waited for other work, so it may be far from the line that it answers.
+  if (request.quotesLine || request.isPublic) {
+    const line = shortTitle(redact(toBareLine(request.line)))
+    finished.request = { by: services.access.nameOf(request.identity), line }
+  }
+  return finished
 }
 
 async function buildErrorReply(
@@ -119,16 +147,17 @@ async function buildErrorReply(
   const { parsed } = line
   const strings = services.strings[locale.language]
 
-  const title = await chooseTitle(request, parsed, services)
-  // Don't shorten this copy of the line, because a hint may repeat it with a correction.
+  // Don't shorten the line, because a hint may repeat it with a correction.
   const wholeLine = toBareLine(parsed.text).replace(/\s+/g, ' ')
-  const values = { title, command: parsed.entry?.path ?? '', line: wholeLine, identity }
+  const values = { command: parsed.entry?.path ?? '', line: wholeLine, identity }
   const message = errorMessage(strings, errorTexts, error, values)
   if (error.code === 'internal') message.state = 'failed'
   if (says && message.error) message.error.says = says
+  message.title = titleError(message.error!, parsed.entry && titleAct(parsed.entry, locale.language), locale.language)
   if (remark) message.text = remark
 
-  const hinted = await withHintButtons(message, { conversation: request, parsed, strings, own: errorTexts }, services)
+  const refusal = { conversation: request, parsed, cause: error, strings, own: errorTexts }
+  const hinted = await withHintButtons(message, refusal, services)
   // If the user doesn't have the required role, add a button that asks those who do to run the command.
   const reply: Reply = await withAskButton(hinted, error, request, services)
   if (buttons.length > 0) reply.message.actions = joinButtons(buttons, reply.message.actions ?? [])
@@ -137,25 +166,6 @@ async function buildErrorReply(
 
   // Add a button for a command that would remedy the error, if we know one.
   return { ...reply, ...(await services.nextSteps.addToRefusal(reply, { line, locale, error }, services)) }
-}
-
-/**
- * Returns the title of an error card, which is normally the command line. A button's line can name guests that its card
- * doesn't show, so a user who may not view the cluster only gets the button's label.
- */
-async function chooseTitle(request: UserRequest, parsed: ParsedLine, services: DispatchServices): Promise<string> {
-  const { identity, target, thread: clickedKey, line, action, locale } = request
-  if (action === undefined) return shortTitle(line)
-
-  const commonLabels: Partial<Record<ActionId, string>> = services.strings[locale.language].actions
-  if (line === action) return commonLabels[action] ?? action
-
-  const card = clickedKey === undefined ? undefined : await services.outbox.find(clickedKey)
-  const cluster = (parsed.entry && parsed.given.cluster) || card?.cluster || any
-  if (await services.access.may(identity, 'viewer', { cluster, channel: target })) return shortTitle(line)
-
-  const label = card?.message.actions?.find(({ id }) => id === action)?.label
-  return label ?? parsed.entry?.path ?? commonLabels[action] ?? action
 }
 
 /**

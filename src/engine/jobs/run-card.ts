@@ -1,7 +1,7 @@
 /**
- * The chat card of a running job. It shows the current step, the percentage, any fields that the worker adds, and the
- * last log lines of the Proxmox task. run.ts and its helpers update it, and job-end.ts calls `end` and replaces it with
- * the result.
+ * The chat card of a running job. It shows the current step, the percentage and any fields that the worker adds. The
+ * task's log is behind a button. run.ts and its helpers update it, and job-end.ts calls `end` and replaces it with the
+ * result.
  *
  * Updates are throttled: callers can change the state as often as they like, and a timer sends the latest state to the
  * outbox. After a crash, the state is rebuilt as the worker passes through its steps again.
@@ -9,9 +9,11 @@
  * If a job consists of parts (child jobs), the card shows the steps of the current part, or a count if they run in
  * parallel. job-progress.ts computes the numbers.
  */
+import { asDetail } from '../../core/cards/marks.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../core/cards/replies.ts'
-import type { Field, Message, Progress } from '../../core/message.ts'
+import type { Action, Field, Message, Progress } from '../../core/message.ts'
+import type { Strings } from '../../core/ports.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { Worker, WorkerStrings } from '../../core/worker.ts'
 import { type CurrentStep, JobProgress, type Position } from './job-progress.ts'
@@ -21,7 +23,8 @@ import type { RunPorts } from './run-options.ts'
 
 /** The minimum time between two updates of the card. The chat platforms apply their own rate limits on top. */
 const updateIntervalMs = 400
-const shownLogLines = 5
+/** The longest value of a plan's field that is shown in small print. */
+const maxDetailLength = 60
 /**
  * The `stage` of every reply in the card's thread. The outbox only ignores an edit whose `stage` is lower than the
  * stored one, so with the highest possible value the latest edit always wins.
@@ -29,6 +32,13 @@ const shownLogLines = 5
 const replyStage = Number.MAX_SAFE_INTEGER
 
 type WorkerSteps = Pick<Worker, 'steps' | 'text'>
+
+/** Builds one of the buttons that act on the card's own job. */
+export function createJobButton(id: 'cancel' | 'retry' | 'log', { actions }: Strings): Action {
+  const button: Action = { id, label: actions[id] }
+  if (id !== 'log') button.offeredTo = { role: 'operator' }
+  return button
+}
 
 export class RunCard {
   readonly #record: JobRecord
@@ -43,7 +53,7 @@ export class RunCard {
   #part: { position: Position; worker: WorkerSteps } | undefined
   /** The current round, in a job that repeats its steps for each node or guest. */
   #round: Position | undefined
-  #log: string[] = []
+  #hasTask = false
   #note: string | undefined
   #cancelText: string | undefined
   #updatedAtMs = 0
@@ -122,20 +132,17 @@ export class RunCard {
   showStep(step: string): void {
     if (this.#hasParallelParts) return
 
-    const currentStep = this.#locateStep(step)
-    const isDifferentStep = currentStep.label !== this.progress?.label
-    if (isDifferentStep) this.#log = []
-    this.#progress.reportStep(currentStep)
+    this.#progress.reportStep(this.#locateStep(step))
     this.#scheduleUpdate()
   }
 
-  /** Shows the progress and the last log lines of a step's Proxmox task. */
-  showTask(step: string, percent: number | undefined, log: string[]): void {
+  /** Shows the progress of a step's Proxmox task. */
+  showTask(step: string, percent: number | undefined): void {
     if (this.#hasParallelParts) return
 
     const earlierPercent = this.#progress.actualPercent
     this.#progress.reportStep(this.#locateStep(step), percent)
-    this.#log = log.slice(-shownLogLines)
+    this.#hasTask = true
 
     // Reset the start counter whenever the task advances. A job fails after five starts without progress, and a long
     // task must survive more restarts than that.
@@ -155,10 +162,17 @@ export class RunCard {
     this.addFields(fields.filter(({ name }) => this.#addedFields.has(name)))
   }
 
-  /** Returns the plan's fields, then the added ones and `extraFields`. A repeated name replaces the earlier field. */
+  /**
+   * Returns the plan's fields, then the added ones and `extraFields`. A repeated name replaces the earlier field. The
+   * plan's short facts are details, so that they take one line and leave the room to warnings and results.
+   */
   fields(extraFields: Field[] = []): Field[] {
+    const { warning } = this.#ports.strings[this.#record.language].common
+    const isShortFact = ({ name, value, tone }: Field): boolean =>
+      name !== warning && tone === undefined && value.length <= maxDetailLength && !value.includes('\n')
+
     // Use an array, because the plan's warnings all share one name and a map would keep only one of them.
-    const fields = [...this.#record.shows]
+    const fields = this.#record.shows.map((field) => (isShortFact(field) ? asDetail(field) : field))
     for (const field of [...this.#addedFields.values(), ...extraFields]) {
       const index = fields.findIndex(({ name }) => name === field.name)
       if (index < 0) fields.push(field)
@@ -231,14 +245,16 @@ export class RunCard {
   }
 
   #buildMessage(): Message {
-    const { actions } = this.#ports.strings[this.#record.language]
+    const strings = this.#ports.strings[this.#record.language]
     const textLines = [this.#cancelText, this.#note].filter((line) => line !== undefined)
 
     const message: Message = { title: this.#record.title, state: 'running', fields: this.fields() }
-    if (this.#cancelText === undefined) message.actions = [{ id: 'cancel', label: actions.cancel }]
+    const buttons: Action[] = []
+    if (this.#cancelText === undefined) buttons.push(createJobButton('cancel', strings))
+    if (this.#hasTask) buttons.push(createJobButton('log', strings))
+    if (buttons.length > 0) message.actions = buttons
     if (textLines.length > 0) message.text = textLines.join('\n')
     if (this.progress) message.progress = this.progress
-    if (this.#log.length > 0) message.log = this.#log
     return message
   }
 }

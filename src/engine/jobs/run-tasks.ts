@@ -8,7 +8,7 @@
  */
 import { once } from 'node:events'
 import { Cancelled, LostJob, UserError } from '../../core/errors.ts'
-import { hasFailed, hasSucceeded, isTaskErrorLine } from '../../core/evidence/task-exit.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { pause } from '../../core/pause.ts'
@@ -97,14 +97,11 @@ export class RunTasks {
    * it, and the error can name a VMID that the task has released. If the job fails, its result card explains the error.
    */
   #showOnCard(step: string, state: TaskState): void {
-    const { percent, logTail } = state
+    const { percent } = state
     // Show 100% only for a task that has succeeded. A task can log 100% for one disk and then copy another, or fail.
     let shownPercent = percent === undefined ? undefined : Math.min(percent, 99)
     if (hasSucceeded(state)) shownPercent = 100
-
-    // Check the log as well as the status. We poll them separately, so we may read the error before the status changes.
-    const hasError = hasFailed(state) || isTaskErrorLine(logTail.at(-1) ?? '')
-    this.#options.card.showTask(step, shownPercent, hasError ? [] : logTail)
+    this.#options.card.showTask(step, shownPercent)
   }
 
   async #explainFailure(upid: string, exit: string): Promise<UserError> {

@@ -1,74 +1,78 @@
 /**
  * Builds the buttons shown under a rejected command or a failed job. Each button offers one of the commands that the
- * error's hint suggests, after repair-hint.ts has merged in the user's arguments.
+ * error suggests, after repair-hint.ts has merged in the user's arguments.
  *
- * A button only runs its command immediately if its label says everything that it does. So the label lists any typed
- * arguments that the suggestion drops, and a command with a placeholder opens its form instead.
+ * A button only runs its command immediately if its label says everything that it changes. Otherwise it shows the plan
+ * and asks first. A command with a placeholder opens its form.
  */
-import { defineTexts, getLanguage, interpolate, type Language } from '../../core/language.ts'
-import { type Action, commandButton, formButton, proposalButton } from '../../core/message.ts'
+import { defineTexts, getLanguage } from '../../core/language.ts'
+import {
+  type Action,
+  commandButton,
+  formButton,
+  type MessageError,
+  maxButtons,
+  proposalButton,
+} from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Catalogue } from '../catalogue.ts'
 import { findErrorText, type OwnErrors } from '../error-message.ts'
-import { type RefusedLine, type RepairedHint, type Suggestion, withoutPrefix, writeArguments } from '../repair-hint.ts'
-import { labelLine, toLowerInitial } from './buttons.ts'
-import { labelField } from './field-labels.ts'
+import { type RepairedHint, type Suggestion, withoutPrefix, writeArguments } from '../repair-hint.ts'
+import { changesUnasked } from './buttons.ts'
+import { labelSuggestion } from './fix-labels.ts'
 
-const texts = defineTexts({
-  en: { edit: 'Edit', without: 'Without {names}: {act}' },
-  es: { edit: 'Editar', without: 'Sin {names}: {act}' },
-})
-
-const maxButtons = 3
+const texts = defineTexts({ en: { edit: 'Edit' }, es: { edit: 'Editar' } })
 
 interface Context {
-  /** The command that was rejected, if known. */
-  refused: RefusedLine | undefined
   strings: Strings
   /** The command's or worker's own error texts, which take precedence over the shared ones. */
   own: OwnErrors
   catalogue: Catalogue
 }
 
-/** Returns a button for each of the first `maxButtons` suggested commands. */
+/** Returns a button for each suggested command, in the same order. */
 export function fixButtons({ error, suggestions }: RepairedHint, context: Context): Action[] {
-  const { button } = findErrorText(context.strings, context.own, error.code)
-  const firstInHint = /`([^`\n]+)`/.exec(error.hint)?.[1]
+  // An error text can define a custom label for the first command in its hint. That command is missing from
+  // `suggestions` if the user isn't allowed to run it.
+  const { button: customLabel } = findErrorText(context.strings, context.own, error.code)
+  const firstInHint = /`([^`\n]+)`/.exec(error.hint)?.[1] ?? error.commands?.[0]
 
-  return suggestions.slice(0, maxButtons).map((suggestion, index) => {
-    // An error text can define a custom label for the first command in its hint. That command is missing from
-    // `suggestions` if the user isn't allowed to run it.
-    const usesCustomLabel = index === 0 && (firstInHint ?? suggestion.line) === suggestion.line
-    return createButton(suggestion, usesCustomLabel ? button : undefined, context)
-  })
+  return suggestions.map((suggestion) =>
+    createButton(suggestion, suggestion.line === firstInHint ? customLabel : undefined, context),
+  )
 }
 
 function createButton(suggestion: Suggestion, customLabel: string | undefined, context: Context): Action {
-  const { entry, values, removed, opens } = suggestion
+  const { entry, values, opens } = suggestion
   const language = getLanguage(context.strings)
   if (opens === 'form') return formButton(writeArguments(entry, values), texts[language].edit)
 
   const line = withoutPrefix(suggestion.line)
-  const label = customLabel ?? labelSuggestion(suggestion, language, context)
-  // A different command can differ in more than the dropped arguments, so show its plan and ask the user to confirm.
-  const isOtherCommand = entry.file !== context.refused?.entry.file
-  const mayHideChanges = isOtherCommand && removed.length > 0 && customLabel === undefined
-  if (opens === 'confirmation' || mayHideChanges) return proposalButton(line, label)
+  if (customLabel !== undefined) return (opens === 'confirmation' ? proposalButton : commandButton)(line, customLabel)
 
-  return commandButton(line, label)
+  const { label, isWhole } = labelSuggestion(suggestion, language, context.catalogue)
+  const mayHideChanges = changesUnasked(entry) && (!isWhole || suggestion.dropsArguments === true)
+  return (opens === 'confirmation' || mayHideChanges ? proposalButton : commandButton)(line, label)
 }
 
 /**
- * Returns a suggestion's label. The correction comes before the typed arguments, because chats truncate long labels.
+ * Returns the first buttons that fit on an error's card, with one of them highlighted. That is the first one that has a
+ * `style`, or else the very first. A button is left out if an earlier one has the same label or ID.
  */
-function labelSuggestion(suggestion: Suggestion, language: Language, { refused, catalogue }: Context): string {
-  const { entry, written, line, values, removed } = suggestion
-  // Use the command line itself as the label. buttons.ts makes such labels readable on the way to the chat.
-  if (line === written && removed.length === 0) return withoutPrefix(line)
+export function chooseErrorButtons(candidates: readonly Action[]): Action[] {
+  const isFirstOfItsKind = (action: Action, index: number): boolean =>
+    candidates.findIndex(({ id, label }) => id === action.id || label === action.label) === index
+  const buttons = candidates.filter(isFirstOfItsKind).slice(0, maxButtons)
 
-  const act = labelLine(writeArguments(entry, values), language, catalogue)
-  if (!refused || removed.length === 0) return act
+  const main = buttons.find(({ style }) => style !== undefined) ?? buttons[0]
+  return buttons.map((button) => {
+    const { style = 'primary', ...plain } = button
+    return button === main ? { ...plain, style } : plain
+  })
+}
 
-  const names = removed.map((name) => toLowerInitial(labelField(refused.entry, name, language))).join(', ')
-  return interpolate(texts[language].without, { names, act })
+/** Marks the error if its hint is only a command that one of the buttons runs, so that chats don't print it too. */
+export function markHintOnButton(error: MessageError, buttons: readonly Action[]): MessageError {
+  const isOnButton = buttons.some(({ line }) => line === withoutPrefix(error.hint))
+  return isOnButton ? { ...error, isHintOnButton: true } : error
 }

@@ -90,8 +90,8 @@ describe.concurrent('a job that meets', () => {
 
     const line = 'toy change 100 node:pve2'
     expect(await card(id)).toMatchObject({
-      error: { hint: line, commands: [line] },
-      actions: [{ line, label: expect.stringMatching(/^Without time: /) }, { id: 'retry' }, { id: 'log' }],
+      error: { hint: line, commands: [line], isHintOnButton: true },
+      actions: [{ line, label: 'Use pve2 instead', style: 'primary' }, { id: 'retry' }, { id: 'log' }],
     })
   })
 

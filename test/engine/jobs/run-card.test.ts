@@ -34,31 +34,20 @@ function openCard(overrides: Partial<JobRecord> = {}, shownProgress?: Progress) 
   return { card, cards, jobStore, readShown }
 }
 
-test('the card shows the step, the percentage and the last five lines of its task, and can be cancelled', async () => {
+test('the card shows the step and the percentage, and has buttons to cancel and for the log', async () => {
   const { card, cards, jobStore, readShown } = openCard({ language: 'es' })
 
-  card.showTask('copy', 50, ['1', '2', '3', '4', '5', '6'])
+  card.showTask('copy', 50)
 
   const progress = { step: 2, of: 4, percent: 38, stepPercent: 50, label: 'Copy' }
   expect(await readShown()).toMatchObject({
     title: 'Creating web1',
     state: 'running',
     progress,
-    log: ['2', '3', '4', '5', '6'],
-    actions: [{ id: 'cancel', label: 'Cancelar' }],
+    actions: [{ id: 'cancel', label: 'Cancelar', offeredTo: { role: 'operator' } }, { id: 'log' }],
   })
   expect(cards).toMatchObject([{ key: 'c-1', target: 'slack:C1', stage: 30 }])
   expect(jobStore.setStatus.mock.calls).toEqual([['j-1', { state: 'running', progress }]])
-})
-
-test('the log stays while its step lasts, and is cleared by the next step', async () => {
-  const { card, readShown } = openCard()
-  card.showTask('copy', 10, ['copying'])
-
-  card.showStep('copy')
-  expect((await readShown()).log).toEqual(['copying'])
-  card.showStep('start')
-  expect(await readShown()).not.toHaveProperty('log')
 })
 
 test('the card is updated at once, then at most every 400 ms with its latest state, and not after its end', async () => {
@@ -117,7 +106,7 @@ describe('the progress', () => {
   test('has a percentage for its step only while a task reports less than 100', () => {
     const stepPercents = [undefined, 0, 99, 100].map((percent) => {
       const { card } = openCard()
-      card.showTask('copy', percent, [])
+      card.showTask('copy', percent)
       return card.progress?.stepPercent
     })
 
@@ -127,7 +116,7 @@ describe('the progress', () => {
   test('counts as progress of the job only when the task advances', () => {
     const { card, jobStore } = openCard()
 
-    for (const percent of [20, 20, 20, 60]) card.showTask('copy', percent, [])
+    for (const percent of [20, 20, 20, 60]) card.showTask('copy', percent)
 
     expect(jobStore.resetStarts.mock.calls).toEqual([['j-1'], ['j-1']])
   })
@@ -149,7 +138,7 @@ describe('the progress', () => {
 
     card.showCount('find', 2, 3)
     card.showStep('check')
-    card.showTask('check', 90, [])
+    card.showTask('check', 90)
     expect(card.progress).toEqual({ step: 3, of: 3, percent: 67, label: 'Find' })
 
     card.showCount('find', 3, 3)
@@ -161,7 +150,7 @@ describe('the progress', () => {
   test('keeps the step number of an earlier run at the same percentage', () => {
     const { card } = openCard({}, { step: 3, of: 4, percent: 50, label: 'Start' })
 
-    card.showTask('copy', 100, [])
+    card.showTask('copy', 100)
 
     expect(card.progress).toEqual({ step: 3, of: 4, percent: 50, label: 'Copy' })
   })
