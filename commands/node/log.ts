@@ -39,6 +39,7 @@ export default defineCommand({
     boot: arg.choice(['current', 'previous']).optional(),
   }),
   positionals: ['node'],
+  dependentArguments: ({ boot }) => ({ required: [], hidden: boot === 'previous' ? ['since'] : [] }),
   text,
   phrases,
   examples,

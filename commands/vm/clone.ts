@@ -54,6 +54,11 @@ export default defineCommand({
   }),
   positionals: ['source', 'name'],
   mainArguments: ['node', 'storage', 'full'],
+  async describeForm({ values, proxmox, cluster, signal }) {
+    if (values.source === undefined) return {}
+    const source = await readGuest(proxmox, values.source, cluster, signal, values.node)
+    return { choices: { node: nodesForClone(source, values.storage).map(({ name }) => name) } }
+  },
   text,
   phrases,
   examples,

@@ -13,15 +13,22 @@
  */
 
 import { z } from 'zod'
-import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
+import { cloudImageNames, isCloudImage, parseSshKeys } from '../../src/cluster/guests/create/cloud-init.ts'
 import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
+import { describeNewDiskForm, describeTemplateForm } from '../../src/cluster/guests/create/form-facts.ts'
 import { planFromTemplate } from '../../src/cluster/guests/create/from-template.ts'
-import { newGuestArgs, type PlannedGuest, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
+import {
+  type Hardware,
+  newGuestArgs,
+  type PlannedGuest,
+  planNewGuest,
+} from '../../src/cluster/guests/create/new-guest.ts'
 import {
   createLine,
   defaultCpuType,
   driversUrl,
   isWindows11,
+  type Preset,
   presetDefaults,
   presets,
   type VmSpec,
@@ -30,10 +37,18 @@ import {
   warnOfWindowsImage,
 } from '../../src/cluster/guests/create/presets.ts'
 import { findImage, planFromImage } from '../../src/cluster/guests/create/provision.ts'
-import type { StoredImage } from '../../src/cluster/guests/create/stored-image.ts'
+import { findStoredImage, type StoredImage } from '../../src/cluster/guests/create/stored-image.ts'
 import { findDrivers, type Iso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
-import { defineCommand, type Plan, type PlanContext, planJob, transientWarning } from '../../src/core/command.ts'
+import {
+  defineCommand,
+  type FormContext,
+  type FormFacts,
+  type Plan,
+  type PlanContext,
+  planJob,
+  transientWarning,
+} from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
 import { newGuest } from '../../src/core/work/subjects.ts'
@@ -83,8 +98,9 @@ export default defineCommand({
   args: argsSchema,
   positionals: ['name'],
   // The optional arguments that the form shows right away. The rest are behind its "More" button.
-  mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'image'],
+  mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'node'],
   dependentArguments: (values) => ({ required: [], hidden: listIrrelevantArguments(values) }),
+  describeForm,
   text,
   phrases,
   examples,
@@ -95,6 +111,10 @@ export default defineCommand({
   },
   // In a pasted block of commands, don't create a duplicate if the requested VM already exists.
   describeExisting: (context, typed) => describeExistingGuest(context, typed, 'qemu'),
+  checkValues(context) {
+    chooseSource(context)
+    if (context.args.key) parseSshKeys(context.args.key)
+  },
   async plan(context) {
     const source = chooseSource(context)
     switch (source.kind) {
@@ -122,21 +142,37 @@ function listIrrelevantArguments(values: Readonly<Record<string, string>>): Argu
   return 'name' in values ? ['template'] : []
 }
 
+async function describeForm(context: FormContext): Promise<FormFacts> {
+  const { template, image } = context.values
+  if (template !== undefined) return describeTemplateForm(context, template)
+
+  const preset = argsSchema.shape.preset.parse(context.values.preset)
+  const isStored = image !== undefined && !isCloudImage(image)
+  const storedImage = isStored ? await findStoredImage({ ...context, args: context.values }, image) : undefined
+  return describeNewDiskForm(context, preset, chooseDefaultHardware(preset, storedImage))
+}
+
 /**
- * Chooses the VM's size, node and storage, using the preset's defaults for omitted arguments.
- * @param storedImage an image file on a storage. It limits us to the nodes that have it, and the default disk must be
- *   large enough to hold it.
+ * Returns what a VM gets from its preset.
+ * @param storedImage an image file on a storage. It limits us to the nodes that have it, and the disk must be large
+ *   enough to hold it.
  */
+function chooseDefaultHardware(preset: Preset, storedImage: StoredImage | undefined): Hardware {
+  const { cores, memoryMiB, diskGiB, iso } = presetDefaults[preset]
+  const bytes = Math.max(diskGiB, Math.ceil((storedImage?.bytes ?? 0) / GiB)) * GiB
+  return { cores, memory: memoryMiB * MiB, disk: { bytes }, iso, nodes: storedImage?.nodes }
+}
+
+/** Chooses the VM's size, node and storage, using the preset's defaults for omitted arguments. */
 function planHardware(context: Context, storedImage?: StoredImage): Promise<PlannedGuest> {
   const { args } = context
-  const defaults = presetDefaults[args.preset]
-  const defaultDiskBytes = Math.max(defaults.diskGiB * GiB, storedImage?.bytes ?? 0)
+  const defaults = chooseDefaultHardware(args.preset, storedImage)
   return planNewGuest(context, 'qemu', {
     cores: args.cores ?? defaults.cores,
-    memory: args.memory ?? defaults.memoryMiB * MiB,
-    disk: args.disk ?? { bytes: defaultDiskBytes },
+    memory: args.memory ?? defaults.memory,
+    disk: args.disk ?? defaults.disk,
     iso: args.iso ?? defaults.iso,
-    nodes: storedImage?.nodes,
+    nodes: defaults.nodes,
   })
 }
 
@@ -144,7 +180,7 @@ function planHardware(context: Context, storedImage?: StoredImage): Promise<Plan
  * Determines whether the VM is based on a template, a cloud image or an empty disk.
  * @throws UserError if the arguments belong to different sources, such as `template:` together with `iso:`
  */
-function chooseSource({ args, userError }: Context): Source {
+function chooseSource({ args, userError }: Pick<Context, 'args' | 'userError'>): Source {
   const { template, image } = args
   // `linux` is the default preset, so only the other presets indicate that the user wants to install a system.
   const wantsInstallation = args.iso !== undefined || args.preset !== 'linux'

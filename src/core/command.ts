@@ -372,18 +372,23 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
    * needs a server. The form asks for the required ones and hides the irrelevant ones.
    */
   dependentArguments?(values: Readonly<Record<string, string>>): DependentArguments<keyof z.output<S> & string>
+  /**
+   * Returns what the form's other fields offer and default to, given the `values` entered so far. It must use the same
+   * functions as `plan`. If it throws, the form shows every choice and the arguments' general descriptions.
+   */
+  describeForm?(context: FormContext): Promise<FormFacts>
   text: Bilingual<E>
   examples: readonly Example[]
   phrases?: Phrases
   /** Only called for a request in a sentence, never for an exact command. */
   toExactArguments?: ToExactArguments
   /**
-   * Validates formats that the `args` schema leaves for `plan` to check, without reading the cluster. When a user
-   * pastes a block of several commands, we check them all with this before running any.
+   * Validates formats that the `args` schema leaves for `plan` to check, without reading the cluster. It runs before a
+   * line waits for other work, and for all lines of a pasted block before any of them runs.
    *
    * @throws UserError the same error that `plan` would throw
    */
-  checkValues?(context: Pick<PlanContext<z.output<S>, E>, 'args' | 'userError'>): void
+  checkValues?(context: Pick<PlanContext<z.output<S>, E>, 'args' | 'userError' | 'services'>): void
   /**
    * Returns a description of the existing item if what the command would create already exists as requested. Meant for
    * commands that would otherwise create a duplicate with the same name. It is called before `plan` for each command in
@@ -403,6 +408,32 @@ export interface DependentArguments<Name extends string = string> {
   required: readonly Name[]
   /** The arguments that are irrelevant given the other values. */
   hidden: readonly Name[]
+}
+
+export interface FormContext extends Pick<CommonPlanContext, 'proxmox' | 'cluster' | 'signal'> {
+  /** The arguments as text. They may be incomplete or invalid. */
+  values: Order['values']
+  language: Language
+}
+
+/** What depends on both a form's values and the cluster. */
+export interface FormFacts {
+  /** The arguments that the plan would refuse, whatever their value. */
+  hidden?: readonly string[]
+  /** The only values that the plan accepts, by argument. */
+  choices?: Record<string, readonly string[]>
+  defaults?: Record<string, StatedDefault | undefined>
+}
+
+/** What an omitted argument gets. */
+export interface StatedDefault {
+  /** The value as a user would type it. */
+  value: string
+  /**
+   * The choice that the value follows from, such as "as in debian-12". It keeps the hint true in Discord, whose dialog
+   * can't change when the user makes another choice.
+   */
+  basis?: string | undefined
 }
 
 /** A category of change for which the configuration sets the number of approvals. */

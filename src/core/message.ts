@@ -337,14 +337,36 @@ export interface FormField {
   hint?: string
   type: 'text' | 'secret' | 'number' | 'boolean' | 'select'
   required: boolean
-  options?: { value: string; label: string }[]
+  /** Set if only the value of another field makes this one required. The user can still change that value. */
+  isConditional?: boolean
+  options?: FormOption[]
   /** Set if several options can be selected. `value` is then a comma-separated list. */
   isMultiple?: boolean
+  /** Set if each selected option has a priority, as in `pve1:2,pve2`. An option without a number has priority 0. */
+  isRanked?: boolean
   /** The field's initial value. */
   value?: string
+  /** The value that applies if the field is left empty, where that is known. The hint states it too. */
+  default?: string
   /** Set if the field isn't one of the few that the form shows first. */
   isAdvanced?: boolean
 }
+
+export interface FormOption {
+  value: string
+  label: string
+  /** Set if the option is selected and the form can't deselect it, such as a guest that is already in a group. */
+  isFixed?: boolean
+}
+
+/** Returns the priority of each selected option of a field that `isRanked`. */
+export function readPriorities(value = ''): Map<string, number> {
+  const items = value.split(',').filter(Boolean)
+  return new Map(items.map((item) => [item.split(':')[0]!, Number(item.split(':')[1]) || 0]))
+}
+
+/** Writes one item of a ranked field's value, such as `pve1:2`. */
+export const withPriority = (name: string, priority: number): string => (priority === 0 ? name : `${name}:${priority}`)
 
 /** Returns the values of the options that are selected in a field. */
 export const listChosen = ({ value, isMultiple }: FormField): string[] => {

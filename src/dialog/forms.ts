@@ -1,6 +1,7 @@
 /**
  * Provides the contents of the pop-up dialogs in Slack and Discord. A dialog opens when a command is missing arguments,
- * or when the user has to type a name to confirm a change.
+ * or when the user has to type a name to confirm a change. The web chat also asks here for a form's new fields when a
+ * value changes.
  *
  * Chat events normally go through a queue (the inbox), but these platforms only let us open a dialog within seconds of
  * the command or click. So the chat adapters call this class directly, while the event is still queued. It changes
@@ -12,17 +13,31 @@ import type { z } from 'zod'
 import { UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import { asksBack, type FormField, type Target } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
+import { withTimeLimit } from '../core/time-limit.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
-import { buildOrderFields, describeFaults, fillForm, formTitle, introduceForm, needsForm } from '../orders/form.ts'
+import {
+  describeFaults,
+  describeFieldFaults,
+  fillDraft,
+  fillForm,
+  formTitle,
+  introduceForm,
+  labelFormSubmit,
+  needsForm,
+} from '../orders/form.ts'
+import { listPlanFaults } from '../orders/form-faults.ts'
+import { buildOrderFields } from '../orders/form-fields.ts'
 import { listObjectFaults } from '../orders/form-object.ts'
 import { cleanFormValues, cleanLine } from '../orders/intake.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { buildOrder, readLocale } from '../orders/read-order.ts'
 import { findNameFault, nameField } from '../orders/typed-name.ts'
 import { openValueSources } from '../orders/value-sources.ts'
+import { findDependencies } from '../orders/waiting/dependencies.ts'
 import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
@@ -45,6 +60,8 @@ export interface OpenForm {
   /** The names of the fields with too many options to include. `Forms.choices` autocompletes them as the user types. */
   completes: string[]
   labels: { submit: string; cancel: string }
+  /** The errors of the last submission, by field name. */
+  faults?: Record<string, string> | undefined
   /** Defaults to English. */
   language?: Language
   /** The action to submit, if it isn't `form.submit`. */
@@ -60,7 +77,12 @@ interface Caller {
   target: Target
   /** The plan hash of the button that was pressed. */
   plan?: string
+  /** What the user has entered in the open form, and not sent yet. */
+  values?: Record<string, string>
 }
+
+/** How long a dialog waits for the plan. A slower plan's errors are shown on the card instead. */
+const planTimeoutMs = 1000
 
 /** The kinds of argument that are autocompleted from the cluster's current data. */
 const autocompletedKinds = ['guest', 'node', 'storage', 'iso']
@@ -93,18 +115,25 @@ export class Forms {
 
   /**
    * Returns the form that a card is waiting for, or `undefined` if there is none or the caller isn't the user who ran
-   * the command. If an earlier submission had an invalid value, the form is prefilled with what the user sent.
+   * the command. The form follows the caller's `values`. Without them, it is prefilled with what the user last sent.
    */
-  async reopen({ card, identity, plan }: Caller): Promise<OpenForm | undefined> {
+  async reopen({ card, identity, plan, values }: Omit<Caller, 'target'>): Promise<OpenForm | undefined> {
     const pending = await this.#findPending(card)
     if (!pending || !this.#services.access.samePerson(identity, pending.order.requester)) return undefined
 
     const { kind, order, nameToType } = pending
     if (nameToType !== undefined) return { ...(await this.#buildNameForm(order, nameToType)), plan }
+    if (kind !== 'form') return undefined
+    if (values) return this.#buildArgumentForm(await this.#fillDraft(order, values))
+
     const { error, form } = (await this.#services.outbox.find(card))?.message ?? {}
     // If the last submission was rejected, the card has a copy of the form with the values that were sent.
-    const rejectedFields = error?.fields && form?.fields
-    return kind === 'form' ? this.#buildArgumentForm(order, rejectedFields) : undefined
+    const faults = error?.fields
+    return { ...(await this.#buildArgumentForm(order, faults && form?.fields)), faults }
+  }
+
+  async #fillDraft(order: Order, entered: Record<string, string>): Promise<Order> {
+    return fillDraft(order, await cleanFormValues(entered, this.#services.urls), this.#services)
   }
 
   /**
@@ -125,7 +154,22 @@ export class Forms {
       ...(await listObjectFaults(order, filled, this.#services)),
       ...argumentFaults(filled, this.#services.catalogue.commandAt(order.path)),
     ]
-    return describeFaults(faults, order, this.#services)?.fields ?? {}
+    if (faults.length === 0) {
+      const planning = withTimeLimit(planTimeoutMs, this.#listPlanFaults(filled))
+      faults.push(...(await bestEffort(planning, 'the submission is planned again', [])))
+    }
+    return describeFieldFaults(faults, filled, this.#services)?.fields ?? {}
+  }
+
+  /**
+   * Returns the plan's errors about fields. It doesn't plan a command that only reads, whose plan is all of its work,
+   * or an order that will wait for other work, which may create what it names.
+   */
+  async #listPlanFaults(order: Order): Promise<UserError[]> {
+    if (this.#services.catalogue.commandAt(order.path).risk === 'reads') return []
+
+    const { blockers } = await findDependencies(order, this.#services)
+    return blockers.length > 0 ? [] : listPlanFaults(order, this.#services)
   }
 
   /**
@@ -204,7 +248,7 @@ export class Forms {
       completes: fields
         .filter((field) => field.type === 'text' && isAutocompleted(entry, field))
         .map(({ name }) => name),
-      labels: { submit: actions['form.submit'], cancel: actions['form.cancel'] },
+      labels: { submit: labelFormSubmit(order, this.#services), cancel: actions['form.cancel'] },
     }
   }
 }

@@ -6,14 +6,15 @@
  */
 
 import { CardStage } from '../core/cards/outbox.ts'
-import { UserError } from '../core/errors.ts'
+import type { UserError } from '../core/errors.ts'
 import { defineTexts } from '../core/language.ts'
 import { formButton, type Message } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { describeFaults, fillForm, formCard, formTitle } from './form.ts'
+import { traceToFields } from './form-faults.ts'
 import { listObjectFaults, objectArgument } from './form-object.ts'
-import { showOnCard } from './order-card.ts'
+import { askOnCard, createPendingOrder, showOnCard } from './order-card.ts'
 import { formatFormLine } from './request.ts'
 
 const texts = defineTexts({
@@ -71,17 +72,30 @@ export async function showFormRefusal(
   if (stored?.kind !== 'form' || (card && card.stage >= CardStage.decided)) return
 
   const filled = fillForm(pending.order, click.values, services)
-  const faults = [refusal, ...refusal.others].map((fault) => linkErrorToField(fault, filled))
   // Only a script can submit a field that the form doesn't have. Leave the form unchanged so that it can try again.
-  if (faults.some(({ code }) => code.startsWith('unknown-argument'))) return
+  if ([refusal, ...refusal.others].some(({ code }) => code.startsWith('unknown-argument'))) return
 
-  const isAboutFields = faults.every(({ values }) => values.arg !== undefined)
-  if (!isAboutFields) return closeForm(filled, stored, services)
+  const faults = await traceToFields(refusal, filled, services)
+  if (!faults) return closeForm(filled, stored, services)
 
-  await keepValidValues(filled, faults, stored, services)
   const form = await formCard(filled, services, { faults })
+  // Tracing the error takes time, in which another submission may have moved past the form.
+  if (!(await keepValidValues(filled, faults, stored, services))) return
+
   await showOnCard(filled, form, CardStage.waiting, services)
   throw new RefusalOnForm(refusal)
+}
+
+/**
+ * Shows the form of an order whose values came from a dialog without a card, with the refused values marked. Returns
+ * `false` and shows nothing if the refusal isn't about a value.
+ */
+export async function bringFormBack(refusal: UserError, order: Order, services: DispatchServices): Promise<boolean> {
+  const faults = await traceToFields(refusal, order, services)
+  if (!faults) return false
+
+  await askOnCard(createPendingOrder('form', order, services), await formCard(order, services, { faults }), services)
+  return true
 }
 
 /**
@@ -104,25 +118,16 @@ export async function showNameFault(
 }
 
 /**
- * Links an error to the form field that caused it. When a plan can't find something, such as a guest, its error quotes
- * the input as `given`. If exactly one field has that value, we add the field's name as `arg`.
- */
-function linkErrorToField(fault: UserError, { values }: Order): UserError {
-  const [arg, secondMatch] = Object.keys(values).filter((name) => values[name]!.trim() === fault.values.given)
-  if (arg === undefined || secondMatch !== undefined) return fault
-  return UserError.unchecked(fault.code, { arg, ...fault.values })
-}
-
-/**
  * Saves the valid values of a rejected submission, because a Discord dialog only holds five fields, so the next
  * submission may not repeat them all. Invalid fields keep their previous value, and cleared fields stay cleared.
+ * Returns `false` if the pending order has changed in the meantime.
  */
 async function keepValidValues(
   filled: Order,
   faults: readonly UserError[],
   pending: PendingOrder,
   services: DispatchServices,
-): Promise<void> {
+): Promise<boolean> {
   const isFaulty = (name: string): boolean => faults.some(({ values }) => values.arg === name)
   const keptEntries = [
     ...Object.entries(filled.values).filter(([name]) => !isFaulty(name)),
@@ -130,7 +135,7 @@ async function keepValidValues(
   ]
 
   const order = { ...pending.order, values: Object.fromEntries(keptEntries) }
-  await services.pendingOrders.save({ ...pending, order, version: pending.version + 1 })
+  return services.pendingOrders.save({ ...pending, order, version: pending.version + 1 })
 }
 
 /**

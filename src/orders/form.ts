@@ -1,42 +1,35 @@
 /**
- * Builds the form that asks for a command's missing arguments, for example when a user types just `vm create`.
- *
- * Each argument becomes a field. If the cluster can list the possible values, such as nodes, storages or ISO images,
- * the field is a select menu. If that request fails, it falls back to a text field. Values that the user already typed
- * are prefilled, and errors are shown next to their fields.
+ * Builds the form that asks for a command's missing arguments, for example when a user types just `vm create`, and
+ * merges what the user enters into the order. form-fields.ts builds the fields.
  */
 
-import type { z } from 'zod'
-import type { OwnNames } from '../core/cards/choices.ts'
 import { approvalClasses, type Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
-import { findGuest } from '../core/guests/find.ts'
-import { defineTexts, interpolate, type Language } from '../core/language.ts'
-import { asksBack, type FormField, type Message, type MessageError } from '../core/message.ts'
-import { bestEffort } from '../core/observed.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
+import { asksBack, type Message, type MessageError } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import type { ProxmoxPort } from '../core/ports.ts'
-import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
-import type { Entry } from '../syntax/catalogue.ts'
-import { type Choice, choices } from '../syntax/complete.ts'
-import type { ValueSources } from '../syntax/completion-values.ts'
+import { findArg } from '../core/values/args.ts'
 import { toMessageError } from '../syntax/error-message.ts'
-import { titleAct } from '../syntax/labels/act-titles.ts'
-import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
+import { labelSubmit, titleAct } from '../syntax/labels/act-titles.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'
-import { labelOption } from '../syntax/labels/option-labels.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
-import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
+import { repairHint, type Suggestion, toRefusedLine } from '../syntax/repair-hint.ts'
 import { readSpanishValue } from '../syntax/spanish-arguments.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { fixObject } from './form-object.ts'
-import { withListOptions } from './list-fields.ts'
+import { buildOrderFields, listIrrelevant } from './form-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
-import { openValueSources } from './value-sources.ts'
 
 const texts = defineTexts({
-  en: { orHost: '{rule}, or a name: {hosts}', fillIn: 'Nothing changes until you send this form.' },
-  es: { orHost: '{rule}, o un nombre: {hosts}', fillIn: 'Nada cambia hasta que envíes este formulario.' },
+  en: {
+    fillIn: 'Nothing changes until you send this form.',
+    correct: 'Correct the form, and send it again.',
+    otherWay: '{says} Next step: {line}',
+  },
+  es: {
+    fillIn: 'Nada cambia hasta que envíes este formulario.',
+    correct: 'Corrige el formulario y envíalo otra vez.',
+    otherWay: '{says} Siguiente paso: {line}',
+  },
 })
 
 /**
@@ -50,16 +43,55 @@ export function needsForm(order: Order, card: Message, { catalogue }: DispatchSe
   return card.state === 'refused' || asksBack(card) || !isComplete || approvalClasses(command).length === 0
 }
 
-/** Returns the order with the submitted values merged in. An empty value clears the argument. */
+/**
+ * Returns the order with the submitted values merged in. An empty value clears the argument. So does a new choice that
+ * makes an earlier value irrelevant, as the type NFS does with the portal of iSCSI. A value that arrives together with
+ * that choice stays, for the plan to refuse.
+ */
 export function fillForm(order: Order, submitted: Click['values'], { catalogue }: DispatchServices): Order {
-  const { args } = catalogue.commandAt(order.path)
-  const filled = Object.entries({ ...order.values, ...submitted })
+  const command = catalogue.commandAt(order.path)
+  const values = mergeValues(order.values, submitted, command)
+  for (const name of listSuperseded(order.values, values, command)) {
+    if (values[name] === order.values[name]) delete values[name]
+  }
+  return { ...order, values }
+}
+
+/**
+ * Like `fillForm`, for a form that is still being filled in. The chat shows the result before anything is sent, so
+ * every value that has become irrelevant can go.
+ */
+export function fillDraft(order: Order, entered: Click['values'], { catalogue }: DispatchServices): Order {
+  const command = catalogue.commandAt(order.path)
+  const values = mergeValues(order.values, entered, command)
+  for (const name of listSuperseded(order.values, values, command)) delete values[name]
+  return { ...order, values }
+}
+
+function mergeValues(before: Order['values'], entered: Click['values'], { args }: Command): Record<string, string> {
+  const filled = Object.entries({ ...before, ...entered })
     .filter(([, value]) => value.trim() !== '')
     .map(([name, value]) => {
       const schema = findArg(args, name)
       return [name, schema ? readSpanishValue({ name, schema }, value) : value]
     })
-  return { ...order, values: Object.fromEntries(filled) }
+  return Object.fromEntries(filled)
+}
+
+/**
+ * Returns the arguments whose values have become irrelevant. It omits two that exclude each other, such as a template
+ * and an ISO image, because only the user can say which one they want.
+ */
+function listSuperseded(before: Order['values'], after: Order['values'], command: Command): string[] {
+  const alreadyInConflict = listIrrelevant(command, before).filter((name) => name in before)
+  const irrelevantByDefault = listIrrelevant(command, {})
+  const excludesAnother = (name: string): boolean =>
+    listIrrelevant(command, { [name]: after[name]! }).some(
+      (other) => other in after && !irrelevantByDefault.includes(other),
+    )
+  return listIrrelevant(command, after).filter(
+    (name) => name in after && !alreadyInConflict.includes(name) && !excludesAnother(name),
+  )
 }
 
 /**
@@ -96,6 +128,9 @@ export async function withForm(question: Message, order: Order, services: Dispat
 export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
   titleAct(catalogue.get(path)!, language)
 
+export const labelFormSubmit = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
+  labelSubmit(catalogue.get(path)!, language)
+
 /** Returns the sentence shown above a form: the command's summary, or a generic note if that would repeat the title. */
 export function introduceForm(order: Order, services: DispatchServices): string {
   const { summary } = services.catalogue.commandAt(order.path).text[order.language]
@@ -129,12 +164,12 @@ export async function formCard(
       fields: await buildOrderFields(order, services),
     },
     actions: [
-      { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
+      { id: 'form.submit', label: labelFormSubmit(order, services), style: 'primary' },
       { id: 'form.cancel', label: strings.actions['form.cancel'] },
     ],
   }
 
-  const error = describeFaults(faults, order, services)
+  const error = describeFieldFaults(faults, order, services)
   if (error) card.error = error
   return card
 }
@@ -159,191 +194,31 @@ export function describeFaults(
 
   const refusal = UserError.unchecked(first.code, first.values, { others })
   const { errors } = entry.command.text[language]
-  const error = toMessageError(strings[language], errors, refusal, { command: path, line: path })
-  return { ...error, hint: repairHint(error, toRefusedLine(order, catalogue), catalogue).error.hint }
-}
-
-/** Slack rejects longer options in a select menu. */
-const maxOptionLength = 75
-
-/** With this many choices or more, typing with autocompletion is easier than scrolling, so we don't offer a menu. */
-const longListLength = 100
-
-/** How many fields fit in a Discord dialog. A form initially shows more only if they are required or were typed. */
-const mainFieldCount = 5
-
-/** Builds the form fields for an order, with the options that its requester may see. */
-export async function buildOrderFields(order: Order, services: DispatchServices): Promise<FormField[]> {
-  const { path, cluster, values, language, requester: identity, target } = order
-  const entry = services.catalogue.get(path)!
-  const sources = await openValueSources(entry.command, cluster, { identity, target }, services)
-  return buildFormFields(entry, values, language, sources)
+  return toMessageError(strings[language], errors, refusal, { command: path, line: path })
 }
 
 /**
- * Builds the form fields for a command's arguments, with defaults filled in and with options fetched from the cluster
- * where possible. Required fields come first and advanced fields last.
+ * Like `describeFaults`, for the form of a command's arguments. The next step is then to correct the form, so the hint
+ * has no command line. If the way on is another command, the field's error names it.
  */
-export async function buildFormFields(
-  entry: Entry,
-  typedValues: Record<string, string>,
-  language: Language,
-  sources: ValueSources | undefined,
-): Promise<FormField[]> {
-  const { command } = entry
-  const { proxmox, ownNames } = sources ?? {}
-  // Ignore `name` when deciding which fields to hide. `vm create` hides `template` once a name makes the command
-  // complete, but its form must still offer a template.
-  const { name: _name, ...valuesWithoutName } = typedValues
-  const dependent = command.dependentArguments?.(valuesWithoutName)
-  // Always show an argument that has a value. Otherwise the user couldn't clear a value that conflicts with others.
-  const visibleArguments = Object.entries(command.args.shape).filter(
-    ([name]) => name in typedValues || !dependent?.hidden.includes(name),
+export function describeFieldFaults(
+  faults: readonly UserError[],
+  order: Order,
+  services: DispatchServices,
+): MessageError | undefined {
+  const error = describeFaults(faults, order, services)
+  if (!error) return undefined
+
+  const { correct, otherWay } = texts[order.language]
+  const described = { ...error, hint: correct }
+  const [name, secondName] = Object.keys(error.fields ?? {})
+  const other = listSuggestions(error, order, services).find(
+    ({ entry, isComplete }) => isComplete && entry.path !== order.path && entry.command.risk !== 'reads',
   )
-
-  const fields = await Promise.all(
-    visibleArguments.map(async ([name, schema]): Promise<FormField> => {
-      // Work out which values to offer.
-      const argFacts = await narrowToGuest(
-        describeArg(schema as z.ZodType),
-        typedValues.guest ?? typedValues.source,
-        proxmox,
-      )
-      const listed = await listOptions(entry, argFacts, language, proxmox, ownNames)
-      // A select menu wouldn't let the user enter an address, so only list the known hosts in the hint.
-      const offered = argFacts.names === 'host' ? [] : listed
-      if (name === 'group' && offered.length > 0)
-        offered.push({ value: 'none', label: labelOption(entry, 'none', language) })
-
-      const hint = hintField(entry, name, language)
-      const field: FormField = {
-        name,
-        label: labelField(entry, name, language),
-        hint: argFacts.names === 'host' ? withHostNames(hint, listed, language) : hint,
-        type: chooseFieldType(argFacts, offered),
-        required: argFacts.required || dependent?.required.includes(name) === true,
-      }
-      if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
-
-      // Prefill the typed value or the default, and turn a list argument into a multi-select menu.
-      const initialValue = spellAsOption(typedValues[name] ?? argFacts.default, schema as z.ZodType)
-      const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, argFacts)
-      if (!argFacts.lists || !proxmox) return filled
-      return withListOptions(filled, argFacts.lists, language, { proxmox, own: ownNames, groupName: typedValues.name })
-    }),
-  )
-
-  return arrangeFields(fixObject(fields, command), command, typedValues)
+  if (!other || name === undefined || secondName !== undefined || error.says.includes(other.written)) return described
+  return { ...described, fields: { [name]: interpolate(otherWay, { says: error.says, line: other.line }) } }
 }
 
-/** Appends the known host names to a field's hint, unless there are none or the hint would become too long. */
-function withHostNames(baseHint: string, hosts: readonly Choice[], language: Language): string {
-  const hint = interpolate(texts[language].orHost, {
-    rule: baseHint,
-    hosts: hosts.map(({ value }) => value).join(', '),
-  })
-  return hosts.length > 0 && hint.length <= maxHintLength ? hint : baseHint
-}
-
-/**
- * Normalizes a typed value to the spelling of the matching option, because chat platforms only preselect an exact
- * match. With `lose:yes`, for example, the checkbox would look empty but still submit "yes".
- */
-function spellAsOption(typed: string | undefined, schema: z.ZodType): string | undefined {
-  if (typed === undefined) return undefined
-
-  const { data } = schema.safeParse(typed)
-  return describeArg(schema).options?.find((option) => option === String(data)) ?? typed
-}
-
-/**
- * Sets a field's initial value. A typed value stays selected even if the cluster lists it under another name, or
- * doesn't list it at all, in which case it is added as an option.
- */
-function withValue(field: FormField, initialValue: string, offered: readonly Choice[], facts: ArgFacts): FormField {
-  const value = offered.find(({ typed }) => typed === initialValue)?.value ?? initialValue
-  if (!field.options) return { ...field, value }
-
-  const hasFixedOptions = facts.options !== undefined && facts.names === undefined
-  const isListed = offered.some((choice) => choice.value === value)
-  if (hasFixedOptions || isListed || value.length > maxOptionLength) return { ...field, value }
-
-  return { ...field, options: [{ value, label: value }, ...field.options], value }
-}
-
-/**
- * Sorts the fields and marks those that aren't shown initially as `isAdvanced`. The main fields are the required and
- * user-chosen ones, followed by the command's preferred arguments while there is room. A field with an error is
- * required or has a typed value, so it is never advanced.
- */
-function arrangeFields(
-  fields: readonly FormField[],
-  command: Command,
-  typedValues: Record<string, string>,
-): FormField[] {
-  const preferred = command.mainArguments ?? command.positionals ?? fields.map(({ name }) => name)
-  const rankField = ({ name, required }: FormField): number => {
-    if (required) return -1
-    return preferred.includes(name) ? preferred.indexOf(name) : preferred.length
-  }
-  const ordered = fields.toSorted((a, b) => rankField(a) - rankField(b))
-
-  const needed = ordered.filter((field) => field.required || isChosen(field, command, typedValues))
-  const preferredFields = ordered.filter((field) => preferred.includes(field.name) && !needed.includes(field))
-  const main = [...needed, ...preferredFields].slice(0, Math.max(needed.length, mainFieldCount))
-
-  const isMain = (field: FormField): boolean => main.includes(field)
-  const advanced = ordered.filter((field) => !isMain(field))
-  return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
-}
-
-/**
- * Returns whether the user chose this field's value. Chat platforms also submit untouched defaults, which don't count.
- */
-function isChosen({ name, value }: FormField, { args }: Command, typedValues: Record<string, string>): boolean {
-  const schema = findArg(args, name)!
-  return Object.hasOwn(typedValues, name) && value !== spellAsOption(describeArg(schema).default, schema)
-}
-
-/**
- * Narrows a storage argument that allows both VM disks (`images`) and container disks (`rootdir`) to the kind that the
- * specified guest needs.
- */
-async function narrowToGuest(
-  facts: ArgFacts,
-  typedGuest: string | undefined,
-  proxmox: ProxmoxPort | undefined,
-): Promise<ArgFacts> {
-  const isForAnyDisk = facts.content?.includes('images') && facts.content.includes('rootdir')
-  if (!isForAnyDisk || typedGuest === undefined || !proxmox) return facts
-
-  try {
-    const { kind } = findGuest((await proxmox.resources()).guests, typedGuest, proxmox.cluster)
-    return { ...facts, content: [kind === 'qemu' ? 'images' : 'rootdir'] }
-  } catch {
-    // Keep both kinds. Planning will report what is wrong with the guest or the cluster.
-    return facts
-  }
-}
-
-function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormField['type'] {
-  if (kind === 'boolean') return 'boolean'
-  if (offered.length > 0) return 'select'
-  return kind === 'integer' ? 'number' : 'text'
-}
-
-/** Returns the options for a select menu. An empty list means that the user has to type the value. */
-async function listOptions(
-  entry: Entry,
-  facts: ArgFacts,
-  language: Language,
-  proxmox: ProxmoxPort | undefined,
-  ownNames: OwnNames | undefined,
-): Promise<Choice[]> {
-  const fixed = facts.options?.map((value) => ({ value, label: labelOption(entry, value, language) }))
-  if (fixed && facts.names === undefined) return fixed
-
-  const offered = await bestEffort(choices(facts, proxmox, ownNames), 'the value can still be typed', [])
-  if (offered.length >= longListLength) return []
-  return offered.map((choice) => fixed?.find(({ value }) => value === choice.value) ?? choice)
-}
+/** Returns the commands that an error's hint suggests, with the order's other values merged in. */
+export const listSuggestions = (error: MessageError, order: Order, { catalogue }: DispatchServices): Suggestion[] =>
+  repairHint(error, toRefusedLine(order, catalogue), catalogue).suggestions

@@ -92,7 +92,7 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
   await follow(['HA groups', 'Add a guest to prod'], { guest: String(vmid) })
   await finish('web1 in the group', () => pve1.config.ha.resources.get(`vm:${vmid}`)?.keys.group === 'prod')
 
-  // Only "Prefer pve3" is ticked here: the form has the present nodes.
+  // Only pve3 gets a priority here: the form has the present nodes.
   await follow(['HA groups', 'Change prod'], { nodes: 'pve3:1' })
   await finish('the changed group', () => readGroup() === 'pve1,pve2,pve3:1')
   await waitFor('HA to move web1', () => {
@@ -115,7 +115,7 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
   expect([findGuest('app1'), String(findGuest('app2')!.keys.cores)]).toEqual([undefined, '2'])
 
   // The page shows a form at once, and the other chats behind a button.
-  await follow(phone.config ? ['Go on'] : [], { iso: 'debian-12.iso' }, 'create app3 from the fedora iso')
+  await follow(phone.config ? ['Create VM'] : [], { iso: 'debian-12.iso' }, 'create app3 from the fedora iso')
   await finish('the VM of the form', () => findGuest('app3'))
   expect(findGuest('app3')!.keys.ide2).toContain('iso/debian-12.iso')
   await waitFor('the question to go', async () => !(await phone.read()).includes('Not used'))

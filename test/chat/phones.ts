@@ -64,10 +64,13 @@ export async function openSlackPhone(): Promise<Phone> {
       ),
     async submit(values) {
       const { blocks } = await until(() => slack.view(user), 'the form')
-      const entries = Object.entries(values).map(([name, value]) => {
+      const entries = Object.entries(values).flatMap(([name, value]) => {
+        const isRanked = blocks.some(({ block_id }) => block_id?.startsWith(`${name}.`))
+        if (isRanked) return value.split(',').map((item) => [`${name}.${item.split(':')[0]}`, item])
+
         const element = fields(blocks.find(({ block_id }) => block_id === name)?.element)
         const ticked = list(element.initial_options).map((option) => fields(option).value)
-        return [name, element.type === 'multi_static_select' ? [...ticked, ...value.split(',')] : value]
+        return [[name, element.type === 'multi_static_select' ? [...ticked, ...value.split(',')] : value]]
       })
       await slack.submit({ user, values: Object.fromEntries(entries) })
     },
@@ -153,10 +156,16 @@ export async function openWebPhone(): Promise<Phone> {
       ),
     async submit(values) {
       const form = page.locator('.card form')
+      async function tick(name: string, item: string): Promise<void> {
+        const [option, priority] = item.split(':')
+        await form.locator(`[type=checkbox][value="${option}"]`).check()
+        if (priority) await form.locator(`[name="${name}.${option}"]`).fill(priority)
+      }
+
       for (const [name, value] of Object.entries(values)) {
         const input = form.locator(`[name="${name}"]`).first()
         const type = await input.getAttribute('type')
-        if (type === 'checkbox') for (const item of value.split(',')) await form.locator(`[value="${item}"]`).check()
+        if (type === 'checkbox') for (const item of value.split(',')) await tick(name, item)
         else if (type === null) await input.selectOption(value)
         else await input.fill(value)
       }

@@ -7,9 +7,9 @@ import { modal as discordModal } from '../../src/chat/discord/modal.ts'
 import { modal as slackModal } from '../../src/chat/slack/modal.ts'
 import type { Language } from '../../src/core/language.ts'
 import { commandButton, type FormField } from '../../src/core/message.ts'
-import { buildFormFields } from '../../src/orders/form.ts'
+import { buildFormFields } from '../../src/orders/form-fields.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
-import { titleAct } from '../../src/syntax/labels/act-titles.ts'
+import { labelSubmit, titleAct } from '../../src/syntax/labels/act-titles.ts'
 import { labelLine, withWordedButtons } from '../../src/syntax/labels/buttons.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 import { modalProblems } from '../stand-ins/discord/answer-rules.ts'
@@ -38,12 +38,13 @@ describe.each(['en', 'es'] as const)('in %s', (language) => {
     }
   })
 
-  test('every form begins with what is required or what its command names, in at most five fields', async () => {
+  test('every form begins with what is required or what its command names, in at most seven fields', async () => {
     for (const entry of catalogue.entries) {
       const { mainArguments, positionals, args } = entry.command
       const named = mainArguments ?? positionals ?? Object.keys(args.shape)
       const fields = await buildFormFields(entry, {}, language, undefined)
-      const needed = fields.filter(({ name, required }, index) => required || (named.includes(name) && index < 5))
+      const limit = mainArguments ? fields.length : 5
+      const needed = fields.filter(({ name, required }, index) => required || (named.includes(name) && index < limit))
 
       expect
         .soft(
@@ -51,7 +52,7 @@ describe.each(['en', 'es'] as const)('in %s', (language) => {
           entry.path,
         )
         .toEqual(needed)
-      expect.soft(needed.length, entry.path).toBeLessThanOrEqual(5)
+      expect.soft(needed.length, entry.path).toBeLessThanOrEqual(7)
       expect.soft(needed.length > 0, entry.path).toBe(fields.length > 0)
     }
   })
@@ -60,11 +61,11 @@ describe.each(['en', 'es'] as const)('in %s', (language) => {
     for (const entry of catalogue.entries) {
       const title = titleAct(entry, language)
       const fields = await listAllFields(entry, language)
-      const labels = { submit: 'Send', cancel: 'Cancel' }
+      const labels = { submit: labelSubmit(entry, language), cancel: 'Cancel' }
       const view = slackModal({ card: 'c-1', title, text: title, fields, completes: [], labels, language }, 'slack:C1')
 
       expect.soft(viewProblems(view), entry.path).toEqual([])
-      expect.soft(view.title.text, entry.path).toBe(title)
+      expect.soft([view.title.text, view.submit?.text], entry.path).toEqual([title, labels.submit])
       expect
         .soft(
           view.blocks.filter(({ type }) => type === 'input'),

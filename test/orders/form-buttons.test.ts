@@ -1,8 +1,10 @@
+import type { APIStringSelectComponent } from 'discord.js'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { modal } from '../../src/chat/discord/modal.ts'
 import { joinChosen, type Message } from '../../src/core/message.ts'
 import { Forms } from '../../src/dialog/forms.ts'
 import { wordForStudent } from '../../src/features/course/classroom/student-wording.ts'
-import { buildFormFields } from '../../src/orders/form.ts'
+import { buildFormFields } from '../../src/orders/form-fields.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
 
 const harness = await CommandHarness.open()
@@ -89,10 +91,24 @@ test('a viewer is offered no change, and gets no form from the button of a colle
   expect((await press('ha groups', 'Change prod', 'viewer')).state).toBe('refused')
 })
 
-test('a node of a group keeps its priority unless it is preferred', async () => {
-  const options = findField(await press('ha groups', 'Change prod'), 'nodes')?.options
-  expect(options?.map(({ value }) => value)).toEqual(['pve1:2', 'pve1:3', 'pve2', 'pve2:3', 'pve3', 'pve3:3'])
+test('the form of a group lists each node once, with its priority', async () => {
+  const field = findField(await press('ha groups', 'Change prod'), 'nodes')!
+  expect(field).toMatchObject({ isRanked: true, value: 'pve1:2,pve2' })
+  expect(field.options?.map(({ label }) => label)).toEqual(['pve1', 'pve2', 'pve3'])
+
+  // Discord has one menu for all nodes and priorities.
+  const [{ component }] = modal('', '', [field]).components as [{ component: APIStringSelectComponent }]
+  expect(component.options.map(({ value }) => value)).toEqual(expect.arrayContaining(['pve3:3', 'pve2:2', 'pve1:1']))
+  expect(component.options.filter((option) => option.default).map(({ value }) => value)).toEqual(['pve1:2', 'pve2'])
   expect(joinChosen(['pve2:10', 'pve1:9', 'pve2:9', 'pve3:10', 'pve3'])).toBe('pve1:9,pve2:10,pve3:10')
+})
+
+test('the form of a group fills itself once the group is chosen, and only for its requester', async () => {
+  const { key: card } = await harness.say('ha group set', 'admin')
+  const reopen = (identity: string) => new Forms(harness.services).reopen({ card, identity, values: { name: 'prod' } })
+
+  expect((await reopen('web:admin'))?.fields).toContainEqual(expect.objectContaining({ value: 'pve1:2,pve2' }))
+  expect(await reopen('web:operator')).toBeUndefined()
 })
 
 test('a typed list stays chosen, also what the cluster does not have', async () => {

@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { FormField, Message } from '../../src/core/message.ts'
+import { Forms } from '../../src/dialog/forms.ts'
+import { visibleText } from '../card-text.ts'
 import { runJob } from '../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
 
@@ -19,10 +21,70 @@ const namesOfMain = (fields: FormField[] = []): string[] =>
 const offered = (card: Message, field: string): string[] | undefined =>
   card.form?.fields.find(({ name }) => name === field)?.options?.map(({ value }) => value)
 
-test('the form of vm create begins with name, template, ISO image, memory and disk', async () => {
+test('the form of vm create begins with its system, size and node', async () => {
   const card = await harness.say('vm create')
 
-  expect(namesOfMain(card.form?.fields)).toEqual(['name', 'template', 'iso', 'memory', 'disk'])
+  expect(namesOfMain(card.form?.fields)).toEqual(['name', 'template', 'iso', 'memory', 'disk', 'cores', 'node'])
+})
+
+const findField = ({ form }: Message, wanted: string) => form?.fields.find(({ name }) => name === wanted)
+
+test.each([
+  ['vm create', 'en', 'Create VM'],
+  ['vm create', 'es', 'Crear VM'],
+  ['ha group create', 'en', 'Create HA group'],
+])('the button of "%s" says in %s what it does', async (line, language, label) => {
+  expect((await harness.say(line, 'operator', language)).actions?.[0]?.label).toBe(label)
+})
+
+test('the form of a template states its size and storage, and offers only what it can use', async () => {
+  const card = await harness.say('vm create template:9000')
+
+  expect(findField(card, 'disk')?.hint).toMatch(/Default: 16G \(as in debian-12-template\)$/)
+  expect(['cores', 'storage'].map((name) => findField(card, name)?.default)).toEqual(['2', 'local-lvm'])
+  expect(offered(card, 'node')).toEqual(['pve1'])
+  expect(['iso', 'user', 'ip'].map((name) => findField(card, name))).toEqual([undefined, undefined, undefined])
+})
+
+test.each([
+  ['vm create', { name: 'new1', memory: '4' }, 'memory'],
+  ['vm create', { name: 'new1', memory: '4', vmid: '9000' }, 'memory'],
+  ['vm create', { name: 'new1', template: '9000', iso: 'debian-12.iso' }, 'iso'],
+  ['vm create', { name: 'new1', template: '9000', disk: '1G' }, 'disk'],
+  ['vm create', { name: 'new1', template: '9000', node: 'pve2' }, 'node'],
+  ['vm create', { name: 'new1', iso: 'debian-12.iso', cores: '500' }, 'cores'],
+  ['vm create', { name: 'new1', memory: '1G', vmid: '9000' }, 'vmid'],
+  ['vm create', { name: 'new1', image: 'debian-13', key: 'hello' }, 'key'],
+  ['vm set', { guest: 'web', memory: '4' }, 'memory'],
+  ['storage add', { id: '1x', type: 'dir', path: '/data' }, 'id'],
+  ['storage add', { id: 'local', type: 'dir', path: '/data' }, 'id'],
+])('"%s" with %o stays open with all its values, and marks %s', async (line, values, field) => {
+  const { key } = await harness.say(line, 'admin')
+  // Slack marks its dialog with the result of this check.
+  const inDialog = await new Forms(harness.services).check(key, values)
+  const { message, reply } = await harness.click(key, 'form.submit', 'admin', values)
+
+  expect([Object.keys(message.error?.fields ?? {}), Object.keys(inDialog), reply]).toEqual([
+    [field],
+    [field],
+    undefined,
+  ])
+  expect(namesOfMain(message.form?.fields)).toEqual(expect.arrayContaining(Object.keys(values)))
+})
+
+test('a storage that was iSCSI can become NFS, although its portal is sent again', async () => {
+  const { key } = await harness.say('storage add', 'admin')
+  await harness.click(key, 'form.submit', 'admin', { id: 'nas', type: 'iscsi', portal: '10.0.0.9' })
+  const values = { id: 'nas', type: 'nfs', portal: '10.0.0.9', target: '' }
+  const { message } = await harness.click(key, 'form.submit', 'admin', values)
+
+  expect(Object.keys(message.error?.fields ?? {})).toEqual(['server', 'export'])
+  expect(findField(message, 'portal')).toBeUndefined()
+})
+
+test('a disk size that is rounded is said so', async () => {
+  expect(visibleText(await harness.say('vm create web9 disk:10.5G --explain'))).toContain('from 10.5 GiB to 11 GiB')
+  expect(visibleText(await harness.say('vm create web9 disk:11G --explain'))).not.toContain('rounded')
 })
 
 test('what was typed is never advanced', async () => {

@@ -12,6 +12,7 @@ import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
+import { roundDiskSize } from '../../../src/cluster/guests/create/rounded-size.ts'
 import { chooseDiskSlot } from '../../../src/cluster/guests/disks/disk-slot.ts'
 import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { readFailoverRisk } from '../../../src/cluster/ha/failover/config-risk.ts'
@@ -49,7 +50,7 @@ export default defineCommand({
 
     // Find a free key such as `scsi1`. For a container it is `mp0` or similar, and `options.mp` is the mount path.
     const { key, options } = chooseDiskSlot(facts, args)
-    const sizeGiB = Math.ceil(args.size.bytes / GiB)
+    const { sizeGiB, warnings: roundingWarnings } = roundDiskSize(args.size.bytes, context.strings)
     const { version } = await proxmox.capabilities({ signal })
     if (kind === 'qemu' && prefersQcow2(key, storage.type, version)) options.format = 'qcow2'
 
@@ -60,7 +61,7 @@ export default defineCommand({
     return planConfigChanges(context, facts, guestConfig, {
       changes: [{ key, value, isNewDevice: true, label: key, before: '-', after }],
       defaults: { storage: storage.storage },
-      warnings,
+      warnings: [...roundingWarnings, ...warnings],
       risk,
     })
   },

@@ -111,6 +111,7 @@ function createPorts({
   runtime,
   readers,
   services,
+  forms,
   inbox,
   ends,
   held,
@@ -129,6 +130,7 @@ function createPorts({
   })
   return {
     inbox,
+    forms,
     channels,
     listHeld: (channel) => held.list().filter((message) => message.channel === channel),
     listChannels: async () => [...new Set([...(await channels.list()), ...listWebChannels(config)])],

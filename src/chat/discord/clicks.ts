@@ -11,7 +11,7 @@ import {
   type ModalSubmitInteraction,
   type StringSelectMenuInteraction,
 } from 'discord.js'
-import { pickLanguage } from '../../core/language.ts'
+import { type Language, pickLanguage } from '../../core/language.ts'
 import { buttonId, type FormField, opensForm, readButtonId } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { withTimeLimit } from '../../core/time-limit.ts'
@@ -29,6 +29,7 @@ interface FoundForm {
   title: string
   fields: readonly FormField[]
   faultyNames?: string[]
+  language?: Language | undefined
 }
 
 /** Handles a click on a card's button. The button's `custom_id`, and that of any form it opens, is from `buttonId`. */
@@ -53,7 +54,7 @@ export async function handleButton(interaction: ButtonInteraction, ports: Listen
 
   // Make the modal's ID unique, or phones would keep showing an earlier form with the same ID.
   const customId = withOpeningId(interaction.customId, interaction)
-  await interaction.showModal(modal(form.title, customId, form.fields, form.faultyNames))
+  await interaction.showModal(modal(form.title, customId, form.fields, form.faultyNames, form.language))
 }
 
 /** Opens a card's form with the fields that the user picked in its "More options" menu. */
@@ -63,7 +64,7 @@ export async function handleMoreMenu(interaction: StringSelectMenuInteraction, p
   const form = await bestEffort(withTimeLimit(lookupTimeoutMs, findCardForm(card, ports)), 'the person is told')
   if (form) {
     const customId = withOpeningId(submitId, interaction)
-    await interaction.showModal(modal(form.title, customId, form.fields, interaction.values))
+    await interaction.showModal(modal(form.title, customId, form.fields, interaction.values, form.language))
   } else {
     const content = `⛔ ${translate('noMoreOptions', localesOf(interaction))}`
     await interaction.reply({ content, flags: MessageFlags.Ephemeral })
@@ -90,7 +91,8 @@ async function openCommandForm(
   if (!form) return storeClick(interaction, ports, button)
 
   const customId = withOpeningId(buttonId({ id: 'form.submit' }, form.card), interaction)
-  await Promise.all([interaction.showModal(modal(form.title, customId, form.fields)), ports.inbox.clicked(click)])
+  const dialog = modal(form.title, customId, form.fields, [], form.language)
+  await Promise.all([interaction.showModal(dialog), ports.inbox.clicked(click)])
 }
 
 /** Handles the "Show" button, which privately shows a user the direct message that Discord wouldn't deliver. */
@@ -118,12 +120,12 @@ async function findForm(
 }
 
 async function findCardForm(card: string, ports: ListenPorts): Promise<FoundForm | undefined> {
-  const message = (await ports.card(card))?.message
+  const { message, language } = (await ports.card(card)) ?? {}
   if (!message?.form) return undefined
 
   const faults = message.error?.fields ?? {}
   const fields = message.form.fields.map((field) => withFaultAsHint(field, faults))
-  return { title: message.title, fields, faultyNames: Object.keys(faults) }
+  return { title: message.title, fields, faultyNames: Object.keys(faults), language }
 }
 
 export async function handleModalSubmit(interaction: ModalSubmitInteraction, ports: ListenPorts): Promise<void> {

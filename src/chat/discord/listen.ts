@@ -5,6 +5,7 @@
  */
 import { GuildMemberFlags, type Interaction, MessageFlags } from 'discord.js'
 import type { CardKeys } from '../../core/cards/card-keys.ts'
+import type { Language } from '../../core/language.ts'
 import type { Log } from '../../core/log.ts'
 import type { Message } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
@@ -24,7 +25,9 @@ export interface ListenPorts {
   catalogue: Catalogue
   argumentHelp: ArgumentHelp
   /** Returns a card's current content. */
-  card(key: string): Promise<{ message: Message; target?: string; thread?: string } | undefined>
+  card(
+    key: string,
+  ): Promise<{ message: Message; target?: string; thread?: string; language?: Language | undefined } | undefined>
   /** Returns the form for adding a note to a card's incident. If `undefined`, the reply to the click says why. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   /** Returns the form that a `formButton` opens. */

@@ -4,6 +4,8 @@
  * A modal has at most five fields and no buttons, and submitting it can't open another modal. So we show the main
  * fields, and users can pick others beforehand from the "More options" menu on the form's card. A field with more than
  * 25 options becomes a text input.
+ *
+ * An open modal can't follow its values. The form is built again after each submission, on its card.
  */
 import {
   type APILabelComponent,
@@ -17,6 +19,7 @@ import {
 import { interpolate, type Language } from '../../core/language.ts'
 import { type FormField, joinChosen, listChosen } from '../../core/message.ts'
 import { listOptions } from '../cards.ts'
+import { listRankedChoices, listRankedItems, withoutFixedOptions } from '../ranked-fields.ts'
 import { translate } from '../texts.ts'
 import { cut, plain } from './texts.ts'
 
@@ -30,12 +33,30 @@ export function modal(
   customId: string,
   fields: readonly FormField[],
   wantedNames: readonly string[] = [],
+  language: Language = 'en',
 ): APIModalInteractionResponseCallbackData {
   return {
     custom_id: customId,
     title: cut(plain(title), limits.title),
-    components: selectFields(fields, wantedNames).map(buildLabelledInput),
+    components: selectFields(fields, wantedNames).map((field) => buildLabelledInput(adaptField(field, language))),
   }
+}
+
+/** Returns the field in a form that a modal can show. */
+function adaptField(field: FormField, language: Language): FormField {
+  // The user may change the value that makes this field required, and must then be able to leave it empty.
+  const adapted = withoutFixedOptions({ ...field, required: field.required && !field.isConditional }, language)
+  if (!field.isRanked) return adapted
+
+  const options = listOptions(field).flatMap(({ value }) => listRankedChoices(field, value, language))
+  const ranked = { ...adapted, options, value: listRankedItems(field).join() }
+  if (isMenu(ranked)) return ranked
+
+  // The list has to be typed, so show its syntax with the names of two nodes.
+  const example = listOptions(field)
+    .slice(0, 2)
+    .map(({ value }, index) => `${value}:${2 - index}`)
+  return { ...ranked, hint: `${field.hint}: ${example.join()}` }
 }
 
 /** Makes a modal's `custom_id` unique, because phones keep showing the first form that they got with that ID. */

@@ -9,38 +9,38 @@
  * A form belongs to a card (one of Quorum's messages). Submitting or closing the form is stored as a click on that
  * card.
  */
-import type { App, BlockAction } from '@slack/bolt'
+import type { App, BlockAction, ViewOutput } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import { bestEffort } from '../../core/observed.ts'
 import { withTimeLimit } from '../../core/time-limit.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
-import { withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf } from './location.ts'
 import {
   fieldAction,
+  findBlockId,
   formCallback,
-  listHiddenFields,
   modal,
   moreOptions,
   noteCallback,
   notSetChoice,
-  type OpenView,
+  readDraft,
   readMetadata,
   selectOptions,
   submittedValues,
-  withFields,
+  withCurrentFields,
   withModalNote,
+  withSetAside,
 } from './modal.ts'
 import { cut } from './texts.ts'
 
 const triggerLifetimeMs = 3000
 
 /** Timeouts for our lookups, chosen so that we can respond within Slack's 3 s. */
-const reopenTimeoutMs = 1800
-const checkTimeoutMs = 800
+const reopenTimeoutMs = 1200
+const checkTimeoutMs = 1400
 const completeTimeoutMs = 2000
 const maxFieldErrorLength = 300
 
@@ -69,36 +69,66 @@ export async function openDialog(
   }
 }
 
-/** Returns the dialog with its advanced fields added, or with a note if they can't be loaded. */
-async function expandDialog(view: OpenView, user: string, ports: ListenPorts): Promise<ModalView> {
+/** Returns the dialog as it follows from the values in it, or `undefined` if its form is no longer open. */
+async function redrawDialog(
+  view: ViewOutput,
+  user: string,
+  { forms }: ListenPorts,
+  { reach, faults }: { reach: 'main' | 'all'; faults?: Record<string, string> },
+): Promise<ModalView | undefined> {
   const metadata = readMetadata(view.private_metadata)
+  if (!metadata) return undefined
+
+  const values = readDraft(view)
+  const form = await forms.reopen({ ...metadata, identity: identityOf(user), values })
+  return form && withSetAside(withCurrentFields(view, { ...form, faults }, reach), form, values)
+}
+
+/** Returns the dialog with its advanced fields added, or with a note if they can't be loaded. */
+async function expandDialog(view: ViewOutput, user: string, ports: ListenPorts): Promise<ModalView> {
   try {
-    const form = metadata && (await ports.forms.reopen({ ...metadata, identity: identityOf(user) }))
-    if (form) return withFields(view, form, listHiddenFields(view, form))
-    return withModalNote(view, translate('formClosed', await ports.membership.localesOf(user)))
+    const expanded = await redrawDialog(view, user, ports, { reach: 'all' })
+    return expanded ?? withModalNote(view, translate('formClosed', await ports.membership.localesOf(user)))
   } catch (error) {
     ports.log.warn({ error: (error as Error).message }, 'the advanced fields of a form could not be read')
     return withModalNote(view, translate('noMoreOptions', await ports.membership.localesOf(user)))
   }
 }
 
-/** Registers the handlers for dialogs: "More options", submitting, closing and autocomplete. */
+/** Registers the handlers for dialogs: a changed choice, "More options", submitting, closing and autocomplete. */
 export function listenToDialogs(app: App, ports: ListenPorts): void {
-  listenToMoreOptions(app, ports)
+  listenToChanges(app, ports)
   listenToSubmissions(app, ports)
   listenToClosing(app, ports)
   listenToSuggestions(app, ports)
 }
 
-function listenToMoreOptions(app: App, ports: ListenPorts): void {
-  // There is no `ack` here, because `listenToButtons` acknowledges every click.
+// There is no `ack` here, because `listenToButtons` acknowledges every action.
+function listenToChanges(app: App, ports: ListenPorts): void {
+  // The newest action in each dialog that is being redrawn. An earlier action's slower result must not replace its own.
+  const newestActions = new Map<string, object>()
+
+  async function redraw(view: ViewOutput, draw: () => Promise<ModalView | undefined>): Promise<void> {
+    const action = {}
+    newestActions.set(view.id, action)
+    const redrawn = await bestEffort(draw(), 'the submission is checked anyway')
+    if (newestActions.get(view.id) !== action) return
+
+    newestActions.delete(view.id)
+    if (!redrawn) return
+    await bestEffort(ports.interactive.views.update({ view_id: view.id, view: redrawn }), 'the dialog may be closed')
+  }
+
   app.action<BlockAction>(moreOptions, async ({ body: { view, user } }) => {
-    if (!view) return
-    await ports.interactive.views.update({ view_id: view.id, view: await expandDialog(view, user.id, ports) })
+    if (view) await redraw(view, () => expandDialog(view, user.id, ports))
+  })
+  app.action<BlockAction>(new RegExp(`^${RegExp.escape(fieldAction)}`), async ({ body: { view, user } }) => {
+    if (view) await redraw(view, () => redrawDialog(view, user.id, ports, { reach: 'main' }))
   })
 }
 
-function listenToSubmissions(app: App, { inbox, forms, membership, log }: ListenPorts): void {
+function listenToSubmissions(app: App, ports: ListenPorts): void {
+  const { inbox, forms, membership, log } = ports
   app.view({ callback_id: /.*/, type: 'view_submission' }, async ({ ack, body, view }) => {
     const isNote = view.callback_id === noteCallback
     const metadata = isNote || view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
@@ -111,26 +141,22 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
       'the bot checks the values again',
       {},
     )
-    const errors = Object.entries<string>(errorsByField)
-      .filter(([name]) => name in values)
-      .map(([name, text]) => [name, cut(text, maxFieldErrorLength)])
+    const errors = Object.entries<string>(errorsByField).flatMap(([name, text]) => {
+      const blockId = findBlockId(view, name)
+      return blockId === undefined ? [] : [[blockId, cut(text, maxFieldErrorLength)]]
+    })
     if (errors.length > 0) return ack({ response_action: 'errors', errors: Object.fromEntries(errors) })
 
-    const identity = identityOf(body.user.id)
-    // Any remaining errors are on hidden fields, so reveal those. One value can make an advanced field required, as
-    // when a storage's type needs a server.
+    // Any remaining errors are on fields that the dialog doesn't show, so add those. A typed value can make another
+    // field required.
     if (Object.keys(errorsByField).length > 0) {
-      const form = await bestEffort(
-        withTimeLimit(reopenTimeoutMs, forms.reopen({ ...metadata, identity })),
-        'the faults are then shown in the form as it is',
-      )
-      const fieldsToReveal = (form ? listHiddenFields(view, form) : [])
-        .filter(({ name }) => name in errorsByField)
-        .map((field) => withFaultAsHint(field, errorsByField))
-      if (form && fieldsToReveal.length > 0)
-        return ack({ response_action: 'update', view: withFields(view, form, fieldsToReveal) })
+      const redrawing = redrawDialog(view, body.user.id, ports, { reach: 'main', faults: errorsByField })
+      const redrawn = await bestEffort(withTimeLimit(reopenTimeoutMs, redrawing), 'the card then shows the errors')
+      const showsFault = redrawn && Object.keys(errorsByField).some((name) => findBlockId(redrawn, name))
+      if (showsFault) return ack({ response_action: 'update', view: redrawn })
     }
 
+    const identity = identityOf(body.user.id)
     const locales = await membership.localesOf(body.user.id)
     const action = isNote ? 'note' : 'form.submit'
     try {
@@ -139,7 +165,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
       log.error({ error: (error as Error).message }, 'a form from Slack could not be stored')
       const reason = translate('notStored', locales)
       // Keep the dialog open with the reason. Slack can only attach an error to a field, so we use the first one.
-      const [firstField] = Object.keys(values)
+      const [firstField] = Object.keys(view.state.values)
       if (firstField === undefined) return ack({ response_action: 'update', view: withModalNote(view, reason) })
       return ack({ response_action: 'errors', errors: { [firstField]: reason } })
     }

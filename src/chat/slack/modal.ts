@@ -3,9 +3,10 @@
  *
  * A form asks for a command's arguments, and belongs to a chat card. At first, the modal only has the main fields and a
  * button that reveals the advanced ones. It stores the card's key in `private_metadata`, and each input uses its
- * field's name as `block_id`, so any bot process can handle the submission.
+ * field's name as `block_id`, so any bot process can handle the submission. A ranked field has one input for each of
+ * its options, such as `nodes.pve1`.
  */
-import type { ViewOutput } from '@slack/bolt'
+import type { ViewOutput, ViewStateValue } from '@slack/bolt'
 import type {
   ExternalSelect,
   InputBlock,
@@ -17,10 +18,12 @@ import type {
   RadioButtons,
   StaticSelect,
 } from '@slack/types'
+import { z } from 'zod'
 import { interpolate } from '../../core/language.ts'
 import { type FormField, joinChosen, listChosen } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
-import { listOptions } from '../cards.ts'
+import { listOptions, withFaultAsHint } from '../cards.ts'
+import { labelAbsent, listRankedChoices, listRankedItems, withoutFixedOptions } from '../ranked-fields.ts'
 import { translate } from '../texts.ts'
 import { section } from './budget.ts'
 import { cutEscaped, plainText } from './texts.ts'
@@ -35,6 +38,7 @@ const limits = {
   value: 150,
   options: 100,
   text: 3000,
+  metadata: 3000,
   fields: 40,
 }
 
@@ -62,14 +66,7 @@ const listModalFields = ({ fields }: OpenForm): FormField[] =>
 
 /** Builds a form's modal, with a button for its advanced fields. `private_metadata` has its card, channel and plan. */
 export function modal(form: OpenForm, target: string): ModalView {
-  const fields = listModalFields(form)
-  const mainFields = fields.filter(({ isAdvanced }) => !isAdvanced)
-  const blocks = [
-    section(cutEscaped(form.text, limits.text) || '–'),
-    ...mainFields.map((field) => inputBlock(field, form)),
-  ]
-  if (mainFields.length < fields.length) blocks.push(moreButton(fields.length - mainFields.length, form))
-
+  const fields = listModalFields(form).filter(({ isAdvanced }) => !isAdvanced)
   return {
     type: 'modal',
     callback_id: form.action === 'note' ? noteCallback : formCallback,
@@ -78,8 +75,17 @@ export function modal(form: OpenForm, target: string): ModalView {
     title: plainText(form.title, limits.title),
     submit: plainText(form.labels.submit, limits.button),
     close: plainText(form.labels.cancel, limits.button),
-    blocks,
+    blocks: formBlocks(form, fields),
   }
+}
+
+function formBlocks(form: OpenForm, shownFields: readonly FormField[]): KnownBlock[] {
+  const blocks = [
+    section(cutEscaped(form.text, limits.text) || '–'),
+    ...shownFields.flatMap((field) => inputBlocks(withFaultAsHint(field, form.faults ?? {}), form)),
+  ]
+  const hiddenCount = listModalFields(form).length - shownFields.length
+  return hiddenCount > 0 ? [...blocks, moreButton(hiddenCount, form)] : blocks
 }
 
 function moreButton(count: number, { language = 'en' }: OpenForm): KnownBlock {
@@ -90,21 +96,50 @@ function moreButton(count: number, { language = 'en' }: OpenForm): KnownBlock {
 /** An open modal, as Slack sends it back with a click or submission. */
 export type OpenView = Pick<ViewOutput, 'callback_id' | 'private_metadata' | 'title' | 'submit' | 'close' | 'blocks'>
 
-/** Returns the form's fields that the modal doesn't show yet. */
-export const listHiddenFields = ({ blocks }: OpenView, form: OpenForm): FormField[] =>
-  listModalFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
+/** Returns the name of the field that an input block belongs to. */
+const fieldOfBlock = (blockId = ''): string => blockId.split('.')[0]!
+
+/** Returns the ID of the first input that the modal has for a field, or `undefined` if it doesn't show the field. */
+export const findBlockId = ({ blocks }: Pick<ModalView, 'blocks'>, name: string): string | undefined =>
+  blocks.find(({ type, block_id }) => type === 'input' && fieldOfBlock(block_id) === name)?.block_id
 
 /**
- * Returns the modal with the given hidden fields added. We leave the existing inputs alone, because Slack only keeps
- * what the user has typed if their IDs stay the same.
+ * Returns the modal with the form's current fields. Those that it already shows keep their order, and Slack keeps what
+ * the user has typed in them because their IDs stay the same.
+ * @param reach `all` adds the advanced fields
  */
-export function withFields(view: OpenView, form: OpenForm, fields: readonly FormField[]): ModalView {
-  const blocks = view.blocks.filter(({ block_id }) => block_id !== moreOptions && block_id !== noteBlock)
-  blocks.push(...fields.map((field) => inputBlock(field, form)))
+export function withCurrentFields(view: OpenView, form: OpenForm, reach: 'main' | 'all'): ModalView {
+  const fields = listModalFields(form)
+  const shownNames = new Set(
+    view.blocks.flatMap(({ type, block_id }) => (type === 'input' ? fieldOfBlock(block_id) : [])),
+  )
+  const kept = [...shownNames].flatMap((name) => fields.filter((field) => field.name === name))
+  const added = fields
+    .filter((field) => !kept.includes(field))
+    .filter(({ name, isAdvanced }) => reach === 'all' || !isAdvanced || form.faults?.[name] !== undefined)
+  return withBlocks(view, formBlocks(form, [...kept, ...added]))
+}
 
-  const hiddenCount = listHiddenFields(view, form).length - fields.length
-  if (hiddenCount > 0) blocks.push(moreButton(hiddenCount, form))
-  return withBlocks(view, blocks)
+/** Returns the values that the user has entered in the modal, including those of inputs that it no longer shows. */
+export function readDraft(view: OpenView & Pick<ViewOutput, 'state'>): Record<string, string> {
+  return { ...readSetAside(view), ...submittedValues(view.state?.values ?? {}) }
+}
+
+const SetAside = z.object({ setAside: z.record(z.string(), z.string()) })
+
+const readSetAside = ({ private_metadata }: OpenView): Record<string, string> =>
+  SetAside.safeParse(JSON.parse(private_metadata)).data?.setAside ?? {}
+
+/**
+ * Stores the draft's values for which the modal has no input any more, so that they return with their fields. Slack
+ * forgets an input that is removed.
+ */
+export function withSetAside(view: ModalView, form: OpenForm, draft: Record<string, string>): ModalView {
+  const setAside = Object.entries(draft).filter(
+    ([name, value]) => value !== '' && !form.fields.some((field) => field.name === name),
+  )
+  const metadata = JSON.stringify({ ...readMetadata(view.private_metadata!), setAside: Object.fromEntries(setAside) })
+  return metadata.length <= limits.metadata ? { ...view, private_metadata: metadata } : view
 }
 
 /** Returns the modal with a note at the end, replacing any earlier note. */
@@ -124,6 +159,24 @@ const withBlocks = (view: OpenView, blocks: ModalView['blocks']): ModalView => (
   blocks,
 })
 
+function inputBlocks(field: FormField, form: OpenForm): InputBlock[] {
+  const { language = 'en' } = form
+  if (!field.isRanked) return [inputBlock(withoutFixedOptions(field, language), form)]
+
+  const chosen = listRankedItems(field)
+  return listOptions(field).map(({ value: name, label }, index): InputBlock => {
+    const choices = listRankedChoices(field, name, language)
+    const options = [{ value: notSetValue, label: labelAbsent(language) }, ...choices].map(toOption)
+    const id = `${field.name}.${name}`
+    const initial_option = options.find(({ value }) => chosen.includes(value)) ?? options[0]!
+    const element: StaticSelect = { type: 'static_select', action_id: fieldAction + id, options, initial_option }
+
+    const block: InputBlock = { type: 'input', block_id: id, label: plainText(label, limits.label), element }
+    if (index === 0 && field.hint) block.hint = plainText(field.hint, limits.hint)
+    return block
+  })
+}
+
 function inputBlock(field: FormField, form: OpenForm): InputBlock {
   const block: InputBlock = {
     type: 'input',
@@ -133,6 +186,8 @@ function inputBlock(field: FormField, form: OpenForm): InputBlock {
     element: inputElement(field, form),
   }
   if (field.hint) block.hint = plainText(field.hint, limits.hint)
+  // Have Slack report a choice at once, so that the other fields can follow it.
+  if (block.element.type !== 'plain_text_input' && !field.isMultiple) block.dispatch_action = true
   return block
 }
 
@@ -167,7 +222,7 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   }
 
   // If the current value isn't one of the options, show it in a text input so that the user can correct it.
-  const hasOtherValue = field.value !== undefined && !selectedOption
+  const hasOtherValue = Boolean(field.value) && !selectedOption
   if (options.length > 0 && !hasOtherValue) {
     const select: StaticSelect = { type: 'static_select', action_id, options }
     if (selectedOption) select.initial_option = selectedOption
@@ -202,14 +257,19 @@ export function selectOptions(
 
 /** Returns a submitted modal's values by field name. An empty field yields an empty string. */
 export function submittedValues(values: ViewOutput['state']['values']): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(values).map(([name, block]) => {
-      const [inputState] = Object.values(block)
-      if (inputState?.selected_options) return [name, joinChosen(inputState.selected_options.map(({ value }) => value))]
-      if (inputState?.selected_option?.value === notSetValue) return [name, '']
-      return [name, inputState?.selected_option?.value ?? inputState?.value ?? '']
-    }),
-  )
+  const inputs = Object.entries(values).filter(([blockId]) => blockId !== moreOptions)
+  const inputsByField = Map.groupBy(inputs, ([blockId]) => fieldOfBlock(blockId))
+  const entries = [...inputsByField].map(([name, blocks]) => {
+    const parts = blocks.map(([, block]) => readInput(Object.values(block)[0]))
+    return [name, parts.filter(Boolean).join()]
+  })
+  return Object.fromEntries(entries)
+}
+
+function readInput(state: ViewStateValue | undefined): string {
+  if (state?.selected_options) return joinChosen(state.selected_options.map(({ value }) => value))
+  if (state?.selected_option?.value === notSetValue) return ''
+  return state?.selected_option?.value ?? state?.value ?? ''
 }
 
 /** Parses a modal's `private_metadata`. Returns `undefined` if it isn't in our format. */

@@ -12,6 +12,7 @@ import { isOurHost, isOurOrigin } from '../http/origin.ts'
 import { ApiFault, type FaultPorts, respondWithError } from './api-fault.ts'
 import { type ClassroomPorts, classroomRoutes } from './classroom.ts'
 import { type ClusterPorts, clusterRoute } from './clusters.ts'
+import { type FormPorts, formRoute } from './form.ts'
 import { type Admit, joinPages } from './join.ts'
 import { type LabPorts, labRoutes } from './lab.ts'
 import { type MessagePorts, messageRoutes } from './messages.ts'
@@ -29,6 +30,7 @@ interface CoursePorts {
 
 export type WebPorts = CoursePorts &
   MessagePorts &
+  FormPorts &
   Parameters<typeof streamRoute>[1] &
   SessionPorts &
   LabPorts &
@@ -53,6 +55,7 @@ export function webChat(ports: WebPorts): Hono<SessionEnv> {
 
   app.get('/api/me', (c) => c.json({ signIn, ...c.get('session') }))
   messageRoutes(app, ports)
+  formRoute(app, ports)
   streamRoute(app, ports)
   labRoutes(app, ports)
   clusterRoute(app, ports)

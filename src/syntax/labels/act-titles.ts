@@ -18,3 +18,12 @@ export function titleAct({ path, command }: Entry, language: Language, subject?:
   if (subject === undefined) return title.replace(/[[\]]/g, '')
   return title.includes('[') ? title.replace(/\[[^[\]]*\]/, () => subject) : `${title}: ${subject}`
 }
+
+const firstArticle: Record<Language, RegExp> = { en: / (?:an?|the)(?= )/, es: / (?:una?|el|las?|los)(?= )/ }
+
+/** Returns the label of the button that sends a command's form: its title without the article, such as "Create VM". */
+export function labelSubmit(entry: Entry, language: Language): string {
+  const title = titleAct(entry, language)
+  // A condition such as "If a node fails" needs its article.
+  return /^(?:If|Si) /.test(title) ? title : title.replace(firstArticle[language], '')
+}

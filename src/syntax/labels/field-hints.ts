@@ -4,6 +4,7 @@
  * The hint is normally the argument's description from the help, minus whatever the field's label already says. Some
  * descriptions explain command-line syntax, which is irrelevant in a form, so the `hints` table overrides them.
  */
+import type { StatedDefault } from '../../core/command.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { type ArgFacts, describeArg, findArg } from '../../core/values/args.ts'
 import type { Entry } from '../catalogue.ts'
@@ -20,18 +21,30 @@ const texts = defineTexts({
   es: { default: 'Por defecto: {value}', range: 'De {min} a {max}', length: 'Hasta {longest} caracteres' },
 })
 
-/** Returns the hint for the form field of the argument `name`. It is empty if there is nothing to say. */
-export function hintField(entry: Entry, name: string, language: Language): string {
+/** Matches the sentence of a description that explains the default. */
+const defaultSentence = /(?:^|\. )(?:Default|Por defecto): .*$/
+
+/**
+ * Returns the hint for the form field of the argument `name`. It is empty if there is nothing to say.
+ * @param stated the default for the form's current values, which replaces the description's general rule
+ */
+export function hintField(entry: Entry, name: string, language: Language, stated?: StatedDefault): string {
   const schema = findArg(entry.command.args, name)!
   const facts = describeArg(schema)
-  const description = findWording(hints, entry.file, name, language) ?? rewordDescription(entry, name, language)
+  const general = findWording(hints, entry.file, name, language) ?? rewordDescription(entry, name, language)
+  const description = stated ? general.replace(defaultSentence, '') : general
   const rule = description || describeKind(facts, language)
-  if (facts.default === undefined) return rule
+  const typed = stated?.value ?? facts.default
+  if (typed === undefined) return rule
 
-  const value = facts.options ? labelOption(entry, String(schema.parse(undefined)), language) : facts.default
-  const withDefault = [rule, interpolate(texts[language].default, { value })].filter(Boolean).join('. ')
-  // Leave out the default if the hint would get too long. The field is prefilled with it anyway.
-  return withDefault.length <= maxHintLength ? withDefault : rule
+  const label = facts.options ? labelOption(entry, String(schema.parse(typed)), language) : typed
+  const value = stated?.basis ? `${label} (${stated.basis})` : label
+  const sentence = interpolate(texts[language].default, { value })
+  const withDefault = [rule, sentence].filter(Boolean).join('. ')
+  if (withDefault.length <= maxHintLength) return withDefault
+
+  // Only one of the two fits. An argument's fixed default can go, because the field is prefilled with it.
+  return stated ? sentence : rule
 }
 
 /**

@@ -167,6 +167,7 @@ export class PageFixture {
       return this.lab ? c.json(this.lab) : c.json({ error: refused('no-lab') }, 404)
     })
     app.post('/api/messages', (c) => this.take(c))
+    app.post('/api/form', (c) => c.json({}))
     app.post('/api/actions', (c) => this.take(c))
     app.post('/api/lab/*', (c) => this.take(c))
   }

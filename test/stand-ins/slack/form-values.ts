@@ -74,6 +74,18 @@ function assertSubmittable(block: Block, element: Fields, state: Fields): void {
     throw new Error(`"${label}" is too short`)
 }
 
+/** Returns the `state.values` that Slack sends with an action in a modal, whose inputs may still be incomplete. */
+export function draftState(blocks: Block[], typed: Record<string, FieldValue>): Record<string, Fields> {
+  const inputs = blocks.filter(({ type }) => type === 'input')
+  const entries = inputs.map((block) => {
+    const element = fields(block.element)
+    const value = typed[string(block.block_id)]
+    const state = value === undefined ? initialState(element) : chosen(element, value)
+    return [block.block_id, { [string(element.action_id)]: { type: element.type, ...state } }]
+  })
+  return Object.fromEntries(entries)
+}
+
 /**
  * Returns a modal's `state.values` after filling in `values`, which is keyed by `block_id` or `action_id`. Other fields
  * keep their initial values. Throws if Slack's client wouldn't let the user submit, or if a key matches no field.

@@ -8,7 +8,7 @@ import type { Deliver, Delivery, Retry } from './delivery.ts'
 import { checkOptions } from './element-limits.ts'
 import { findElement, type PlacedElement, type Target } from './elements.ts'
 import { type Fields, fields, list } from './fields.ts'
-import { chosen, type FieldValue } from './form-values.ts'
+import { chosen, draftState, type FieldValue } from './form-values.ts'
 import type { Place } from './limits.ts'
 import type { ResponseUrls } from './response-url.ts'
 import type { SlackMessage, Transcript } from './transcript.ts'
@@ -91,7 +91,10 @@ function messagePayload({ ts, text, blocks, threadTs, attachments, metadata }: S
  * Returns the payload fields that say where an interaction happened. Slack omits the content of an ephemeral message.
  */
 function placePayload(parts: PersonParts, target: Target, userId: string): Fields {
-  if (target.kind === 'view') return { container: { type: 'view', view_id: target.id }, view: target.raw }
+  if (target.kind === 'view') {
+    const state = { values: draftState(target.blocks, target.typed) }
+    return { container: { type: 'view', view_id: target.id }, view: { ...target.raw, state } }
+  }
   const { workspace, responseUrls } = parts
   const isEphemeral = target.kind === 'ephemeral'
   const thread = target.threadTs ? { thread_ts: target.threadTs } : {}
@@ -198,6 +201,10 @@ export function createPerson(parts: PersonParts): Person {
       if (keepPick(user, placed.element, choice) === 'unchanged') return 'dropped'
 
       storeSelection(target, placed, choice)
+      if (target.kind === 'view' && placed.block.type === 'input') {
+        target.typed[String(placed.block.block_id)] = value
+        if (placed.block.dispatch_action !== true) return 'dropped'
+      }
       return sendBlockAction(user, target, placed, choice)
     },
     async suggest({ user, target, actionId, value }) {

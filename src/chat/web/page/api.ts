@@ -4,6 +4,7 @@
  * Posting a message or a click only queues it. The bot's reply arrives later through the channel's event stream.
  */
 import type { Language } from '../../../core/language.ts'
+import type { FormField } from '../../../core/message.ts'
 import type { ApiError, ChatMessage, Completion, ListedChannel } from './wire.ts'
 
 /** A failed request. If the server didn't respond, `status` is 0 and the error code is `unreachable`. */
@@ -57,6 +58,15 @@ export interface Click {
 
 export function postAction(speaker: Speaker, click: Click): Promise<unknown> {
   return post('/api/actions', { user: speaker.user, ...click }, speaker)
+}
+
+/** Returns a form's fields for the values entered so far. There are none if the form is closed or somebody else's. */
+export function readFormFields(
+  speaker: Speaker,
+  messageId: string,
+  values: Record<string, string>,
+): Promise<{ fields?: FormField[] }> {
+  return post('/api/form', { user: speaker.user, messageId, values }, speaker)
 }
 
 export function complete(

@@ -220,7 +220,7 @@ function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settin
   return settings
 }
 
-function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: number; memoryBytes: number } {
+export function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: number; memoryBytes: number } {
   const { cores, sockets, memoryMiB } = parseConfig({ ...config, ...settings })
   return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
 }

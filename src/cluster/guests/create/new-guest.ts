@@ -33,6 +33,7 @@ import { checkRoom, refuseInactiveStorages, refuseUnacceptedGuest, withRoomWarni
 import { warnOfNamesakes } from './namesakes.ts'
 import { createNetworkTest } from './node-networks.ts'
 import { type CurrentWork, readCurrentWork, toStorageLock } from './placement.ts'
+import { roundDiskSize } from './rounded-size.ts'
 
 /** The arguments that have the same meaning and default in `vm create` and `ct create`. */
 export const newGuestArgs = {
@@ -55,7 +56,7 @@ export interface NewGuestArgs extends z.output<z.ZodObject<typeof newGuestArgs>>
 /** The smallest amount of memory that Proxmox accepts for a guest. */
 const minMemoryMiB = 16
 
-interface Hardware {
+export interface Hardware {
   cores: number
   /** The amount of memory, in bytes. */
   memory: number
@@ -139,6 +140,7 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
     refuseUnacceptedGuest(context, resources.nodes, args),
   ])
   const network = chooseNetwork(context, location.node, nodeNetworks)
+  const rounded = roundDiskSize(wanted.disk.bytes, context.strings)
 
   const layout: GuestLayout = {
     kind,
@@ -148,14 +150,15 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
     iso: location.iso,
     cores: wanted.cores,
     memoryMiB,
-    diskGiB: Math.ceil(wanted.disk.bytes / GiB),
+    diskGiB: rounded.sizeGiB,
     tags: await formatTags(proxmox, args.tags, signal),
     bridge: network.bridge,
     vlan: network.vlan,
     sshKeys,
   }
 
-  const basePlan = buildPlan(context, layout, location.placement, [...location.warnings, ...network.warnings])
+  const warnings = [...rounded.warnings, ...location.warnings, ...network.warnings]
+  const basePlan = buildPlan(context, layout, location.placement, warnings)
   const plan = await addWarningsToConfirm(context, basePlan, { layout, roomWarnings, guests: resources.guests })
   return { ...layout, storages: resources.storages, plan }
 }

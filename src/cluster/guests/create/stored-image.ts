@@ -62,6 +62,8 @@ export const storedImageErrors = defineTexts({
 })
 const imageError = createErrorFactory(storedImageErrors.en)
 
+type ImageContext = Pick<CommonPlanContext<{ node?: string | undefined }>, 'args' | 'proxmox' | 'cluster' | 'signal'>
+
 export interface StoredImage {
   volid: string
   /** The size of the file. The disk inside a `.qcow2` or `.vmdk` file can be much larger. */
@@ -76,7 +78,7 @@ export interface StoredImage {
  * @throws UserError one of `storedImageErrors`, or any error of `findNode`
  */
 export async function findStoredImage(
-  { args, proxmox, cluster, signal }: CommonPlanContext<{ node?: string | undefined }>,
+  { args, proxmox, cluster, signal }: ImageContext,
   given: string,
 ): Promise<StoredImage> {
   if (!isDiskImage(given.toLowerCase())) throw imageError('not-a-disk-image', { given })
