@@ -8,11 +8,15 @@ import type { AddressInfo } from 'node:net'
 import { type ServerType, serve } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
 import { type SSEStreamingApi, streamSSE } from 'hono/streaming'
+import { type HistoryPorts, readHistory } from '../../../src/chat/web/history.ts'
 import { contentSecurityPolicy, pageAssets } from '../../../src/chat/web/page/assets.ts'
 import type { ApiError, ChatMessage, Completion, Lab, ListedChannel } from '../../../src/chat/web/page/wire.ts'
 import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
-import type { Message } from '../../../src/core/message.ts'
+import { requests } from '../../../src/chat/web/requests.ts'
+import { linksOf } from '../../../src/core/cards/message-links.ts'
+import type { Message, StoredMessage } from '../../../src/core/message.ts'
 import { tableOf } from '../../../src/core/table.ts'
+import { openWebChat } from '../../fixtures/web-chat.ts'
 
 /** A POST request that the page has made. */
 interface Posted {
@@ -24,8 +28,10 @@ interface Posted {
 export class PageFixture {
   url = ''
   readonly posted: Posted[] = []
-  /** The `Last-Event-ID` header of each event stream that the page opened, or `undefined` if it had none. */
-  readonly resumedFrom: (string | undefined)[] = []
+  /** The sequence number after which each event stream that the page opened began. */
+  readonly resumedFrom: number[] = []
+  /** The ID of each message that was sent to the page, as often as it was sent. */
+  readonly sentIds: string[] = []
   /** The state of the simulated cluster that `/api/lab` returns. If `undefined`, that route responds with 404. */
   lab: Lab | undefined = demoLab()
   completions: Completion[] = []
@@ -35,11 +41,12 @@ export class PageFixture {
   refusal: { status: 400 | 401 | 403; error: ApiError } | undefined
 
   private readonly server: ServerType
-  private readonly messages = new Map<string, ChatMessage>()
+  private readonly messages = new Map<string, StoredMessage>()
   private readonly streams = new Set<{ channel: string; stream: SSEStreamingApi }>()
   private seq = 0
   private messageCount = 0
-  /** New event streams wait for this promise, which is pending between `pause` and `resume`. */
+  private lastPostedMs = 0
+  /** Requests for messages wait for this promise, which is pending between `pause` and `resume`. */
   private gate = Promise.resolve()
   private openGate = () => {}
   private streamStatus: 200 | 503 = 200
@@ -78,6 +85,7 @@ export class PageFixture {
     from: { author?: string; channel?: string; id?: string } = {},
   ): string {
     const id = from.id ?? `m${++this.messageCount}`
+    this.lastPostedMs = Math.max(Date.now(), this.lastPostedMs + 1)
     this.list({
       id,
       seq: 0,
@@ -85,7 +93,7 @@ export class PageFixture {
       author: from.author ?? 'quorum',
       message,
       revision: 0,
-      at: new Date().toISOString(),
+      at: new Date(this.lastPostedMs).toISOString(),
       ...(thread ? { threadId: thread } : {}),
     })
     return id
@@ -98,7 +106,7 @@ export class PageFixture {
     this.list({ ...existing, message })
   }
 
-  /** Disconnects all event streams, and makes new ones wait until `resume` is called. */
+  /** Disconnects all event streams, and makes requests for messages wait until `resume` is called. */
   async pause(): Promise<void> {
     this.gate = new Promise((open) => {
       this.openGate = open
@@ -130,10 +138,36 @@ export class PageFixture {
   }
 
   /** Stores a message with the next sequence number and revision, and sends it to its channel's streams. */
-  private list(entry: ChatMessage): void {
+  private list(entry: StoredMessage): void {
     const listed = withPlainTimes({ ...entry, seq: ++this.seq, revision: entry.revision + 1 })
     this.messages.set(listed.id, listed)
-    for (const { channel, stream } of this.streams) if (channel === listed.channel) void send(stream, listed)
+    for (const { channel, stream } of this.streams) if (channel === listed.channel) void this.send(stream, listed)
+  }
+
+  private send(stream: SSEStreamingApi, listed: ChatMessage): Promise<void> {
+    this.sentIds.push(listed.id)
+    return stream.writeSSE({ id: String(listed.seq), event: 'message', data: JSON.stringify(listed) })
+  }
+
+  /** Returns a channel's messages after a sequence number, in the order of posting. */
+  private listAfter(channel: string, seq: number): StoredMessage[] {
+    return [...this.messages.values()].filter((listed) => listed.channel === channel && listed.seq > seq)
+  }
+
+  /** Offers the messages to the real `readHistory`. */
+  private readonly log: HistoryPorts['channels'] = {
+    after: async (channel, seq) => this.listAfter(channel, seq).sort((a, b) => a.seq - b.seq),
+    read: async (channel, ids) => this.listAfter(channel, 0).filter(({ id }) => ids.includes(id)),
+    outline: async (channel) => {
+      const newestFirst = this.listAfter(channel, 0).sort((a, b) => b.seq - a.seq)
+      const links = new Map(newestFirst.map((listed) => [listed.id, linksOf(listed)]))
+      return { seq: this.seq, links, recentIds: [...links.keys()] }
+    },
+    posted: async (channel, beforeMs = Infinity, count) => {
+      const earlier = this.listAfter(channel, 0).filter(({ at }) => Date.parse(at) < beforeMs)
+      const messages = earlier.slice(-count)
+      return { messages, fromMs: earlier.length > count ? Date.parse(messages[0]!.at) : undefined }
+    },
   }
 
   private channels(): ListedChannel[] {
@@ -154,6 +188,13 @@ export class PageFixture {
       const after = Number(c.req.query('after'))
       const inChannel = [...this.messages.values()].filter((entry) => entry.channel === c.req.query('channel'))
       return c.json({ messages: inChannel.filter((entry) => entry.seq > after) })
+    })
+    app.get('/api/history', async (c) => {
+      await this.gate
+      const { channel, ...query } = requests.history.parse(c.req.query())
+      const history = await readHistory(undefined, channel, query, { ...openWebChat, channels: this.log })
+      this.sentIds.push(...history.messages.map(({ id }) => id))
+      return c.json(history)
     })
     app.get('/api/channels', (c) => c.json({ channels: this.channels() }))
     app.get('/api/stream', (c) => this.stream(c))
@@ -189,12 +230,14 @@ export class PageFixture {
   private async stream(c: Context): Promise<Response> {
     await this.gate
     if (this.streamStatus !== 200) return c.json({ error: refused('later') }, this.streamStatus)
-    this.resumedFrom.push(c.req.header('last-event-id'))
-    const channel = c.req.query('channel') ?? ''
+    const { channel, after } = requests.list.parse(c.req.query())
+    this.resumedFrom.push(after)
     return streamSSE(c, async (stream) => {
       const open = { channel, stream }
       this.streams.add(open)
-      await stream.write('retry: 100\n\n')
+      const missed = this.listAfter(channel, after).sort((a, b) => a.seq - b.seq)
+      for (const listed of missed) void this.send(stream, listed)
+      await stream.write(': \n\n')
       // Keep the response open until the browser disconnects or we close the stream.
       await new Promise<void>((ended) => {
         stream.onAbort(ended)
@@ -207,10 +250,6 @@ export class PageFixture {
       this.streams.delete(open)
     })
   }
-}
-
-function send(stream: SSEStreamingApi, listed: ChatMessage): Promise<void> {
-  return stream.writeSSE({ id: String(listed.seq), event: 'message', data: JSON.stringify(listed) })
 }
 
 function refused(code: string): ApiError {

@@ -5,7 +5,7 @@
  */
 import type { Language } from '../../../core/language.ts'
 import type { FormField } from '../../../core/message.ts'
-import type { ApiError, ChatMessage, Completion, ListedChannel } from './wire.ts'
+import type { ApiError, ChatMessage, Completion, History, ListedChannel } from './wire.ts'
 
 /** A failed request. If the server didn't respond, `status` is 0 and the error code is `unreachable`. */
 export class Fault extends Error {
@@ -30,12 +30,16 @@ export function listMessages(channel: string, after: number): Promise<{ messages
   return request(`/api/messages?${new URLSearchParams({ channel, after: String(after) })}`)
 }
 
+export function getHistory(channel: string, query: Record<string, string>): Promise<History> {
+  return request(`/api/history?${new URLSearchParams({ channel, ...query })}`)
+}
+
 export function listChannels(): Promise<{ channels: ListedChannel[] }> {
   return request('/api/channels')
 }
 
-export function streamUrl(channel: string): string {
-  return relativeToPage(`/api/stream?${new URLSearchParams({ channel, heartbeat: 'event' })}`)
+export function streamUrl(channel: string, after = 0): string {
+  return relativeToPage(`/api/stream?${new URLSearchParams({ channel, after: String(after), heartbeat: 'event' })}`)
 }
 
 /** Makes an API path relative to the page, so that it also works if a proxy serves the chat under a subpath. */
