@@ -24,8 +24,7 @@ import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'
 import { labelOption } from '../syntax/labels/option-labels.ts'
 import type { DispatchServices } from './events.ts'
-import { fixObject, objectArgument } from './form-object.ts'
-import { withListOptions } from './list-fields.ts'
+import { fixObject, objectArgument, withListOptions } from './list-fields.ts'
 import { openValueSources } from './value-sources.ts'
 
 const texts = defineTexts({

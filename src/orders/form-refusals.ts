@@ -13,7 +13,7 @@ import type { Order, PendingOrder } from '../core/order.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { describeFaults, fillForm, formCard, formTitle } from './form.ts'
 import { traceToFields } from './form-faults.ts'
-import { listObjectFaults, objectArgument } from './form-object.ts'
+import { listObjectFaults, objectArgument } from './list-fields.ts'
 import { askOnCard, createPendingOrder, showOnCard } from './order-card.ts'
 import { formatFormLine } from './request.ts'
 

@@ -3,15 +3,22 @@
  *
  * Items that the user typed stay selected, with their priority, even if the cluster doesn't list them. Submitting the
  * form unchanged therefore means the same as the typed command.
+ *
+ * The form behind "Change web" shows the nodes of the HA group `web`. If the user could pick the group `db` in it, `db`
+ * would get the nodes of `web`. Such a form offers only its own object, and rejects a submission that names another.
  */
 
 import { listHaGroups, type OwnNames } from '../core/cards/choices.ts'
+import type { Command } from '../core/command.ts'
 import type { NamedGroup } from '../core/conversation.ts'
+import { UserError } from '../core/errors.ts'
 import { defineTexts, type Language } from '../core/language.ts'
 import { type FormField, type FormOption, readPriorities, withPriority } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
+import type { Order } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import type { ArgFacts } from '../core/values/args.ts'
+import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
+import type { DispatchServices } from './events.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 type List = NonNullable<ArgFacts['lists']>
@@ -129,3 +136,44 @@ function selectGuests(field: FormField, list: List, resources: Resources, group:
 }
 
 const withoutGuestPrefix = (item: string): string => item.replace(/^(?:vm|ct):(?=\d{3})/i, '')
+
+/** The argument that names the object whose current values a form shows. */
+export const objectArgument = 'name'
+
+/**
+ * Returns whether a field has a value from the object. An optional list of nodes starts with the group's current ones.
+ */
+function isFilledFromObject(fields: readonly FormField[], { args }: Command): boolean {
+  return fields.some(({ name, value }) => {
+    const { lists, required } = describeArg(findArg(args, name)!)
+    return value !== undefined && lists === 'rankedNodes' && !required
+  })
+}
+
+/** Returns the fields with the object as the only option of its field, if another field was filled from that object. */
+export function fixObject(fields: FormField[], command: Command): FormField[] {
+  if (!isFilledFromObject(fields, command)) return fields
+
+  return fields.map((field) => {
+    const { name, value, options } = field
+    if (name !== objectArgument || value === undefined) return field
+    const label = options?.find((option) => option.value === value)?.label ?? value
+    return { ...field, type: 'select', options: [{ value, label }] }
+  })
+}
+
+/**
+ * Returns the error for a submission that names another object than the form was filled from, as a list of one, and
+ * otherwise an empty list.
+ * @param shown the order whose form the user has seen
+ * @param filled that order with the submitted values
+ */
+export async function listObjectFaults(shown: Order, filled: Order, services: DispatchServices): Promise<UserError[]> {
+  const name = shown.values[objectArgument]
+  if (name === undefined || filled.values[objectArgument] === name) return []
+
+  const command = services.catalogue.commandAt(shown.path)
+  const fields = (await services.outbox.find(shown.card))?.message.form?.fields ?? []
+  if (!isFilledFromObject(fields, command)) return []
+  return [new UserError('form-of-other-object', { arg: objectArgument, name })]
+}

@@ -119,7 +119,9 @@ const layersBelow = (layer: string): string[] => layerOrder.slice(layerOrder.ind
 
 const libraries = ['node:', '*']
 
-const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'texts'].map((name) => `src/chat/${name}.ts`)
+const sharedByChats = ['cards', 'marks', 'ranked-fields', 'answer-cache', 'time-limit', 'texts'].map(
+  (name) => `src/chat/${name}.ts`,
+)
 
 /** The layers that handle the command language. They only reach Proxmox and Redis through injected interfaces. */
 const languageLayers = ['src/dialog/', 'src/orders/', 'src/syntax/', 'src/core/']

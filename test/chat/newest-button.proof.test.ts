@@ -7,8 +7,10 @@ import { expect, test } from 'vitest'
 import type { Language } from '../../src/core/language.ts'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimCluster, SimNode } from '../../src/simulator/model/model.ts'
+import { labelSubmit } from '../../src/syntax/labels/act-titles.ts'
 import { en } from '../../src/text/en.ts'
 import { es } from '../../src/text/es.ts'
+import { catalogue } from '../commands/fixtures/harness.ts'
 import { type BareInstallation, installWithoutPasswords } from '../fixtures/lone-host.ts'
 import { inWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
@@ -214,7 +216,10 @@ class Newcomer {
 
     // Behind each dialog, Slack and Discord show a card that opens it again. It stays for a moment after the dialog is
     // sent.
-    const reopensDialog = button?.label.startsWith(words[this.#surroundings.language].actions['form.submit'])
+    const { language } = this.#surroundings
+    const hasCancel = buttons.some(({ label }) => label === words[language].actions['form.cancel'])
+    const label = button?.label.replace('…', '')
+    const reopensDialog = hasCancel && catalogue.entries.some((entry) => labelSubmit(entry, language) === label)
     return reopensDialog ? undefined : button
   }
 

@@ -97,7 +97,7 @@ test('the form of a group lists each node once, with its priority', async () => 
   expect(field.options?.map(({ label }) => label)).toEqual(['pve1', 'pve2', 'pve3'])
 
   // Discord has one menu for all nodes and priorities.
-  const [{ component }] = modal('', '', [field]).components as [{ component: APIStringSelectComponent }]
+  const [{ component }] = modal('', '', [field]).components as unknown as [{ component: APIStringSelectComponent }]
   expect(component.options.map(({ value }) => value)).toEqual(expect.arrayContaining(['pve3:3', 'pve2:2', 'pve1:1']))
   expect(component.options.filter((option) => option.default).map(({ value }) => value)).toEqual(['pve1:2', 'pve2'])
   expect(joinChosen(['pve2:10', 'pve1:9', 'pve2:9', 'pve3:10', 'pve3'])).toBe('pve1:9,pve2:10,pve3:10')

@@ -36,7 +36,10 @@ services.decisionTimeoutMs = 3_600_000
 afterAll(() => harness.close())
 
 /** Without any value these commands only report on the cluster, and never ask with a form. */
-const firstValues: Record<string, Values> = { capacity: { count: '1' }, 'backup schedule': { at: '02:30' } }
+const firstValues: Record<string, Values> = {
+  capacity: { cores: '1', disk: '32G' },
+  'backup schedule': { at: '02:30' },
+}
 
 /** A form as the web chat and Slack hold it: they keep every edit, and send the fields that are shown. */
 class OpenForm {
