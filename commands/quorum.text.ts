@@ -15,9 +15,6 @@ export const text = defineTexts({
         'A cluster needs more than half of all votes. Without them, running guests keep running, but nothing can be started, moved or changed, and nodes that run HA guests reset themselves after 60 s.',
       cluster: 'Cluster',
       offline: 'Offline',
-      votes: 'Votes',
-      connected: 'connected',
-      notConnected: 'not connected',
       two: 'With two nodes, the cluster loses quorum when one fails. A QDevice adds a third vote. If you have one, start corosync-qdevice on both nodes. Otherwise: pvecm qdevice setup ADDRESS',
       even: 'With an even number of votes, a split into two equal halves leaves both without quorum. A QDevice prevents that. If you have one, start corosync-qdevice on each node. Otherwise: pvecm qdevice setup ADDRESS',
       unequal:
@@ -36,9 +33,6 @@ export const text = defineTexts({
         'Un clúster necesita más de la mitad de todos los votos. Sin ellos, lo que está en ejecución sigue, pero nada se puede iniciar, migrar ni cambiar, y los nodos con guests en HA se reinician solos a los 60 s.',
       cluster: 'Clúster',
       offline: 'Fuera de línea',
-      votes: 'Votos',
-      connected: 'conectado',
-      notConnected: 'no conectado',
       two: 'Con dos nodos, el clúster pierde el quórum cuando uno falla. Un QDevice agrega un tercer voto. Si ya tienes uno, inicia corosync-qdevice en ambos nodos. Si no: pvecm qdevice setup ADDRESS',
       even: 'Con un número par de votos, si el clúster se divide en dos mitades iguales, ninguna tiene quórum. Un QDevice lo evita. Si ya tienes uno, inicia corosync-qdevice en cada nodo. Si no: pvecm qdevice setup ADDRESS',
       unequal:

@@ -10,22 +10,13 @@ import { z } from 'zod'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../src/cluster/hosts/describe-qdevice.ts'
-import {
-  computeQuorum,
-  isQdeviceFaulty,
-  type Quorum,
-  survivesOneFailure,
-  type Voters,
-} from '../src/cluster/hosts/quorum.ts'
-import { listSpareFields, readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
-import { readVotersOf } from '../src/cluster/hosts/voters.ts'
+import { computeQuorum, type Quorum, survivesOneFailure, type Voters } from '../src/cluster/hosts/quorum.ts'
+import { listSpareFields } from '../src/cluster/hosts/spare-nodes.ts'
+import { nodeTablePermissions, readNodeTable } from '../src/cluster/nodes/node-table.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand, type PlanContext } from '../src/core/command.ts'
-import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../src/core/evidence/second-node.ts'
 import type { Field, State } from '../src/core/message.ts'
-import { readPermissions } from '../src/core/permissions.ts'
-import { type Cell, tableOf } from '../src/core/table.ts'
 import { examples, phrases, text } from './quorum.text.ts'
 
 type Context = PlanContext<unknown, typeof text.en>
@@ -33,17 +24,14 @@ type Context = PlanContext<unknown, typeof text.en>
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',
-  permissions: [readPermissions.cluster],
+  permissions: nodeTablePermissions,
   args: z.object({}),
   text,
   phrases,
   examples,
-  async plan({ proxmox, translate, strings, services, caller, signal }) {
-    const { labels, nodeStates } = strings
-
-    // Spares are nodes that are off on purpose, so we don't mark them as a problem.
-    const sparesReading = readSpareNodes({ proxmox, services, cluster: proxmox.cluster, signal })
-    const status = await proxmox.clusterStatus({ signal })
+  async plan(context) {
+    const { proxmox, translate, strings, caller } = context
+    const { table, status, voters, spares } = await readNodeTable(context)
     const { cluster, members } = status
     if (!cluster) {
       return answer({
@@ -52,48 +40,23 @@ export default defineCommand({
       })
     }
 
-    const voters = await readVotersOf(status, proxmox, { signal })
     // `votes` is empty if corosync.conf couldn't be read. `unread` says why the votes or the QDevice are unknown.
     const { votes, qdevice, unread } = voters
     const quorum = computeQuorum(voters)
-    const areVotesKnown = votes.length > 0
 
     const advice: string[] = []
     if (unread) advice.push(describeUnread(unread, strings))
     else advice.push(...adviseOnVotes(voters, quorum, translate))
-    if (!areVotesKnown) advice.push(translate('votesUnread'))
+    if (votes.length === 0) advice.push(translate('votesUnread'))
 
     const qdeviceNote = describeQdevice(qdevice, caller.language)
     if (qdeviceNote?.state === 'warning') advice.push(qdeviceNote.text)
 
-    const spares = await sparesReading
-    // Build the fields, then a table with a row for each node and for the QDevice.
     const fields: Field[] = [asDetail({ name: translate('cluster'), value: cluster.name })]
     if (quorum.offline.length > 0) fields.push({ name: translate('offline'), value: quorum.offline.join(', ') })
     fields.push(...listSpareFields(spares, strings))
     for (const value of advice) fields.push({ name: strings.common.warning, value })
     if (qdeviceNote?.state === 'info') fields.push({ name: 'QDevice', value: qdeviceNote.text, tone: 'unknown' })
-
-    const countVotes = (node: string): number =>
-      areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1
-    const describeOffline = (node: string): Cell => ({
-      text: nodeStates.offline,
-      tone: spares.includes(node) ? 'off' : 'bad',
-    })
-    const rows = members
-      .toSorted((a, b) => a.name.localeCompare(b.name))
-      .map(({ name, online, ip }): (string | Cell)[] => [
-        name,
-        isUp({ online }) ? { text: nodeStates.online, tone: 'good' } : describeOffline(name),
-        String(countVotes(name)),
-        ip ?? '',
-      ])
-    if (qdevice) {
-      const state: Cell = isQdeviceFaulty(qdevice)
-        ? { text: translate('notConnected'), tone: 'bad' }
-        : { text: translate('connected'), tone: 'good' }
-      rows.push(['QDevice', state, String(qdevice.votes), ''])
-    }
 
     const isAlone = quorum.quorate && !hasSecondNode(members)
     return answer({
@@ -101,7 +64,7 @@ export default defineCommand({
       state: isAlone ? 'info' : chooseReplyState(quorum, advice),
       text: translate(isAlone ? 'loneText' : 'explained'),
       fields,
-      table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
+      table,
     })
   },
 })

@@ -12,7 +12,6 @@ export const text = defineTexts({
       guest: 'Name or VMID',
       guests: 'Up to 10 further guests: db1,mail',
       group: 'Name of an HA group: see ha groups',
-      prefer: 'The same as group',
       restart: 'How often HA retries a failed start on the same node',
       relocate: 'How many other nodes HA tries after that',
       state: 'Requested state: started, stopped (recovered but not started), disabled, ignored',
@@ -39,7 +38,6 @@ export const text = defineTexts({
       guest: 'Nombre o VMID',
       guests: 'Hasta 10 guests más: db1,mail',
       group: 'Nombre de un grupo de HA: mira ha groups',
-      prefer: 'Lo mismo que group',
       restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
       relocate: 'Cuántos otros nodos prueba HA después',
       state: 'Estado solicitado: started, stopped (se recupera, pero no se inicia), disabled, ignored',
@@ -94,5 +92,5 @@ export const examples: Example[] = [
   { input: 'ha add web1', refuses: 'ha-local-disk' },
   { input: 'ha add ha1', refuses: 'ha-already' },
   { input: 'ha add 9000', refuses: 'ha-template' },
-  { input: 'ha add db1 prefer:nothing', refuses: 'ha-no-rule' },
+  { input: 'ha add db1 group:nothing', refuses: 'ha-no-group' },
 ]

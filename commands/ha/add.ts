@@ -17,19 +17,20 @@ import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests
 import { disarmedState, type HaSnapshot, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
-import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from '../../src/cluster/ha/check-new-guest.ts'
+import { checkNewGuest, nameWarnings, warnOfStart, warnOfTooFewNodes } from '../../src/cluster/ha/check-new-guest.ts'
 import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, listDrainHolds, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { chooseCommandToJoin } from '../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
+import { failbackArgument, groupArgument } from '../../src/cluster/ha/group-arguments.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
 import { draftsAfter, listGroups, type NodeGroup, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
 import { refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
-import { defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
+import { defineCommand, type PlanContext, planJob, transientWarning } from '../../src/core/command.ts'
 import { listMismatches, UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -49,14 +50,13 @@ export default defineCommand({
   workers: [haConfig],
   args: z.object({
     guest: arg.guest(),
-    prefer: arg.text().optional(),
     restart: arg.integer({ min: 0, max: 10 }).prefault('1'),
     relocate: arg.integer({ min: 0, max: 10 }).prefault('1'),
     state: arg.choice(['started', 'stopped', 'disabled', 'ignored']).prefault('started'),
-    failback: arg.boolean().optional(),
+    failback: failbackArgument,
     comment: arg.text().optional(),
     anyway: arg.boolean().optional(),
-    group: arg.text({ names: 'group' }).optional(),
+    group: groupArgument,
     guests: arg.text().optional(),
   }),
   positionals: ['guest'],
@@ -78,7 +78,7 @@ export default defineCommand({
 
     // Find the requested group or rule, if any. Drafts are rules without guests, which only Quorum stores.
     const groups = listGroups(snapshot, drafts)
-    const groupName = readGroupArgument(groups, args)
+    const groupName = readGroupArgument(groups, args.group)
     const rule = groupName === 'none' ? undefined : groupName
     const group = groups.find((candidate) => candidate.name === rule)
     if (args.failback !== undefined && !snapshot.rules)
@@ -118,17 +118,12 @@ export default defineCommand({
     const guestWarnings = await requestEach(guests, async (facts) => {
       const join = joins.find(({ sid }) => sid === facts.sid)
       if (join) return warnOfJoin(context, join, snapshot, changes)
-      return checkNewGuest(context, facts, {
-        snapshot,
-        changes,
-        startFacts,
-        failback,
-        anyway: args.anyway,
-        maySuggestGroup: true,
-      })
+      return checkNewGuest(context, facts, { snapshot, changes, startFacts, failback, anyway: args.anyway })
     })
 
-    const warnings = hasSeveralGuests ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()
+    const merge = (perGuest: string[][]) => (hasSeveralGuests ? nameWarnings(guests, perGuest) : perGuest.flat())
+    const startWarnings = merge(guests.map((facts) => warnOfStart(facts, changes, caller.language)))
+    const warnings = [...merge(guestWarnings), ...startWarnings.map(transientWarning)]
     const isDisarmed = disarmedState(snapshot) !== undefined
     warnings.push(...warnOfTooFewNodes(snapshot, voters, caller.language))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
@@ -212,7 +207,7 @@ function refuseIfManaged(
 function listDifferingArguments(
   snapshot: HaSnapshot,
   sid: string,
-  args: Omit<RequestedSettings, 'failback' | 'group'> & Partial<Record<'group' | 'prefer' | 'failback', unknown>>,
+  args: Omit<RequestedSettings, 'failback' | 'group'> & Partial<Record<'group' | 'failback', unknown>>,
   groups: readonly NodeGroup[],
 ): string[] {
   const resource = snapshot.managed.find((managed) => managed.sid === sid)
@@ -227,7 +222,6 @@ function listDifferingArguments(
     failback: resource.failback === args.failback,
     comment: resource.comment === args.comment,
     group: groupName === args.group,
-    prefer: groupName === args.prefer,
   }
   return listMismatches(matches)
 }

@@ -31,11 +31,8 @@ export const text = defineTexts({
       homeOffline: '{node} is offline',
       homeDrained: '{node} is drained. First: node undrain {node}',
       byItself: 'HA moves it back to {node} by itself',
-      bounces: 'HA would move it straight back, because it prefers other nodes to {node}. See: ha rules',
-      forbidden: 'a strict affinity rule does not allow {node}. See: ha rules',
-      groupBounces:
-        'HA would move it straight back, because its HA group prefers other nodes to {node}. See: ha groups',
-      groupForbidden: 'its HA group is restricted and does not allow {node}. See: ha groups',
+      bounces: 'HA would move it straight back, because its HA group prefers other nodes to {node}. See: ha groups',
+      forbidden: 'its HA group is restricted and does not allow {node}. See: ha groups',
       cpu: 'its CPU type is host, and {node} lacks features of its present CPU',
       apart: 'an affinity rule keeps it apart from {others}, which is on {node}',
       together: 'an affinity rule keeps it together with {others}, which does not return to {node}',
@@ -75,11 +72,9 @@ export const text = defineTexts({
       homeOffline: '{node} está fuera de línea',
       homeDrained: '{node} está vaciado. Primero: node undrain {node}',
       byItself: 'HA lo regresa a {node} por su cuenta',
-      bounces: 'HA lo devolvería enseguida, porque prefiere otros nodos antes que {node}. Mira: ha rules',
-      forbidden: 'una regla de afinidad estricta no permite {node}. Mira: ha rules',
-      groupBounces:
+      bounces:
         'HA lo devolvería enseguida, porque su grupo de HA prefiere otros nodos antes que {node}. Mira: ha groups',
-      groupForbidden: 'su grupo de HA es restringido (restricted) y no permite {node}. Mira: ha groups',
+      forbidden: 'su grupo de HA es restringido y no permite {node}. Mira: ha groups',
       cpu: 'su tipo de CPU es host, y a {node} le faltan funciones de su CPU actual',
       apart: 'una regla de afinidad lo mantiene separado de {others}, que está en {node}',
       together: 'una regla de afinidad lo mantiene junto a {others}, que no regresa a {node}',

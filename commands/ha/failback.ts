@@ -11,7 +11,7 @@
  */
 import { z } from 'zod'
 import { withMigrationGuard } from '../../src/cluster/guests/guards/erase-guard.ts'
-import { type HaSnapshot, refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type FailbackReason, type LeftGuest, planFailback } from '../../src/cluster/ha/failback-plan.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -70,7 +70,7 @@ export default defineCommand({
 
     // `left` lists the guests that we won't move, each with the reason.
     const { moves, left } = planFailback(facts, awayGuests, drainedNodes)
-    const skippedFields = left.map((guest) => describeSkippedGuest(context, guest, facts.snapshot.ha))
+    const skippedFields = left.map((guest) => describeSkippedGuest(context, guest))
     if (moves.length === 0) {
       const card = { title: translate('noneMovable'), fields: mergeIfMany(skippedFields) }
       return answer(addUndrainHints(context, card, relevantDrains))
@@ -123,25 +123,16 @@ function addUndrainHints({ translate }: Context, card: Answer, drainedNodes: rea
 const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'byItself']
 
 /** Builds the field that explains why a guest isn't moved back. */
-function describeSkippedGuest({ translate, strings }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
+function describeSkippedGuest({ translate, strings }: Context, guest: LeftGuest): Field {
   const { sid, name, home } = guest
   // `stay` is a general obstacle to migrating the guest, such as a passed-through device. It has its own texts.
   if ('stay' in guest) return describeStay(guest.stay, home, strings)
 
   const values = { node: home, guest: vmidOfSid(sid) }
   const why =
-    'others' in guest
-      ? translate(guest.reason, { ...values, others: guest.others })
-      : translate(chooseText(guest.reason, ha), values)
+    'others' in guest ? translate(guest.reason, { ...values, others: guest.others }) : translate(guest.reason, values)
   const value = reasonsWithoutStay.includes(guest.reason) ? why : interpolate(strings.hosts.moves.stays, { why })
   return { name: `${name} (${sid})`, value }
-}
-
-/** Returns the key of the text for `reason`. Before Proxmox VE 9, we use texts that mention groups instead of rules. */
-function chooseText<Reason extends FailbackReason>(reason: Reason, { rules }: HaSnapshot) {
-  if (rules) return reason
-  if (reason === 'bounces') return 'groupBounces'
-  return reason === 'forbidden' ? 'groupForbidden' : reason
 }
 
 const maxSingleFields = 12

@@ -94,7 +94,9 @@ function findGuestsToRemove(snapshot: HaSnapshot, typedGuests: readonly string[]
       guests.push(findManaged(snapshot, typed, cluster))
     } catch (error) {
       if (!(error instanceof UserError)) throw error
-      lookupErrors.push(error)
+      // The usual text suggests adding the guest to HA, which is the opposite of what the user wants.
+      const values = { ...error.values, textCode: 'ha-nothing-to-remove' }
+      lookupErrors.push(error.code === 'ha-not-under' ? UserError.unchecked(error.code, values) : error)
     }
   }
 

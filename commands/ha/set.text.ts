@@ -15,7 +15,6 @@ export const text = defineTexts({
       relocate: 'How many other nodes HA tries after that',
       failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
       group: 'Name of an HA group, or none',
-      prefer: 'The same as group',
       comment: 'Comment; none removes it',
     },
     strings: {
@@ -36,7 +35,6 @@ export const text = defineTexts({
       relocate: 'Cuántos otros nodos prueba HA después',
       failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
       group: 'Nombre de un grupo de HA, o none',
-      prefer: 'Lo mismo que group',
       comment: 'Comentario; none lo quita',
     },
     strings: {
@@ -50,13 +48,13 @@ export const text = defineTexts({
 
 export const phrases: Phrases = {
   en: [
-    ['(|make) {guest} prefer {node}', 'prefer:{node}'],
-    ['keep {guest} on {node}', 'prefer:{node}'],
+    ['(|make) {guest} prefer {node}', 'first:{node}'],
+    ['keep {guest} on {node}', 'first:{node}'],
     ['(clear|fix|reset) the ha error of {guest}', 'state:disabled'],
     ['(remove|exclude) {guest} from {group}', 'from:{group} group:none'],
     ['(remove|exclude) {guest} from its group', 'group:none'],
   ],
-  es: [['que {guest} prefiera {node}', 'prefer:{node}']],
+  es: [['que {guest} prefiera {node}', 'first:{node}']],
   fillers: { en: 'keep, ha', es: 'siga, mantenla' },
 }
 

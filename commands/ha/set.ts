@@ -25,8 +25,9 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
-import { chooseCommandToLeave } from '../../src/cluster/ha/exact-arguments.ts'
+import { chooseCommandToSet } from '../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
+import { failbackArgument, groupArgument } from '../../src/cluster/ha/group-arguments.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { withHaStartGuard } from '../../src/cluster/ha/guard-starts.ts'
 import { refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
@@ -53,17 +54,16 @@ export default defineCommand({
     state: arg.choice(['started', 'stopped', 'disabled', 'ignored']).optional(),
     restart: arg.integer({ min: 0, max: 10 }).optional(),
     relocate: arg.integer({ min: 0, max: 10 }).optional(),
-    failback: arg.boolean().optional(),
-    prefer: arg.text().optional(),
+    failback: failbackArgument,
     comment: arg.text().optional(),
-    group: arg.text({ names: 'group' }).optional(),
+    group: groupArgument,
   }),
   positionals: ['guest'],
   mainArguments: ['state', 'group'],
   text,
   phrases,
   examples,
-  toExactArguments: chooseCommandToLeave,
+  toExactArguments: chooseCommandToSet,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal } = context
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
@@ -82,13 +82,13 @@ export default defineCommand({
     if (hasError && args.state !== 'disabled') throw new UserError('ha-error-first', { name, guest: vmid })
 
     // Compute the guest's new settings and rule membership. `group:none` takes it out of its group.
-    const groupArgument = readGroupArgument(groups, args)
-    const changesGroup = groupArgument !== undefined
-    const rule = isNone(groupArgument) ? undefined : groupArgument
+    const groupName = readGroupArgument(groups, args.group)
+    const changesGroup = groupName !== undefined
+    const rule = isNone(groupName) ? undefined : groupName
     const ruleChanges = changesGroup ? joinNodeAffinity(snapshot, drafts, [sid], rule) : []
 
     const oldSettings = toResourceSettings(resource, hasRules)
-    const newSettings = changeSettings(oldSettings, { ...args, group: hasRules ? undefined : groupArgument })
+    const newSettings = changeSettings(oldSettings, { ...args, group: hasRules ? undefined : groupName })
     const newGroup = groups.find((group) => group.name === rule)
     if (hasRules && changesGroup) {
       newSettings.failback = args.failback ?? failbackAfterJoining(resource, groups, newGroup)

@@ -339,9 +339,7 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
     ]
   })
 
-  // Before Proxmox VE 9 there are groups instead of rules.
-  const ruleColumn = status.snapshot.groups ? ha.labels.group : ha.labels.prefers
-  return tableOf([texts.translate('guest'), labels.status, labels.node, ha.labels.wanted, ruleColumn], rows)
+  return tableOf([texts.translate('guest'), labels.status, labels.node, ha.labels.wanted, ha.labels.group], rows)
 }
 
 /** Returns the name of a guest's rule. Users assume that a rule prefers its nodes, so point out if it avoids them. */

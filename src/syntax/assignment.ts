@@ -13,6 +13,7 @@ import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { arg, describeArg } from '../core/values/args.ts'
 import { parseBoolean } from '../core/values/boolean.ts'
+import { listOtherArgumentNames, toMainNames } from '../core/values/other-names.ts'
 import { atArgument, isNameWithValue, readsAt, takesAt } from './at-argument.ts'
 import { withoutPunctuation } from './pasted.ts'
 import { readSpanishKey, readSpanishValue, spellKey } from './spanish-arguments.ts'
@@ -84,6 +85,7 @@ export class Assignment {
   constructor(command: Command, tokens: readonly Token[]) {
     const schemas = new Map<string, z.ZodType>(Object.entries({ ...command.args.shape, ...commonArguments }))
     if (readsAt(command)) schemas.set(atArgument.name, atArgument.schema)
+    for (const { name, mainName } of listOtherArgumentNames(command.args)) schemas.set(name, schemas.get(mainName)!)
 
     this.#command = command
     this.#schemas = schemas
@@ -108,7 +110,11 @@ export class Assignment {
       this.#values[argument.name] = readSpanishValue(argument, cleanValue(argument, join(this.#greedyWords, ' ')))
     }
 
-    const { cluster, explain = 'false', ...values } = this.#values
+    for (const { name, mainName } of listOtherArgumentNames(this.#command.args)) {
+      if (name in this.#values && mainName in this.#values) this.#faults.push(new UserError('twice', { arg: mainName }))
+    }
+
+    const { cluster, explain = 'false', ...values } = toMainNames(this.#values, this.#command.args)
     const given: GivenArguments = { values, explain: parseBoolean(explain) !== false }
     if (cluster !== undefined) given.cluster = cluster
     if (values.at !== undefined && readsAt(this.#command)) {
@@ -165,7 +171,7 @@ export class Assignment {
 
   /** Records an error for an unknown `--option`, and skips its value so that it doesn't cause a second error. */
   #skipUnknownOption(key: string, inlineValue: string | undefined): void {
-    const fault = unknownArgument(key, this.#listOfferedKeys())
+    const fault = this.#describeUnknownKey(key)
     this.#faults.push(fault)
 
     const { near } = fault.values
@@ -197,7 +203,7 @@ export class Assignment {
 
     // The key is unknown. Unless it looks like a typo, let a positional argument take the token as its value.
     if (!this.#isNamed(token) && this.#hasFreePositional() && !this.#wouldBeImpossibleGuest(key)) return 'no-pair'
-    this.#faults.push(unknownArgument(key, this.#listOfferedKeys()))
+    this.#faults.push(this.#describeUnknownKey(key))
     return 'read'
   }
 
@@ -277,10 +283,13 @@ export class Assignment {
     return /^day:backup\//i.test(token.text) || (this.#isAt(token) && isNameWithValue(token.text, this.#command))
   }
 
-  /** Returns the keys to suggest in an error. Omits `at` if the command only parses it in order to reject it. */
-  #listOfferedKeys(): string[] {
-    const isRefused = readsAt(this.#command) && !takesAt(this.#command)
-    return [...this.#schemas.keys()].filter((key) => key !== atArgument.name || !isRefused)
+  /** Builds the error for an unknown key. It omits `at` if the command only parses it in order to reject it. */
+  #describeUnknownKey(typed: string): UserError {
+    const isAtRefused = readsAt(this.#command) && !takesAt(this.#command)
+    const otherNames = listOtherArgumentNames(this.#command.args).map(({ name }) => name)
+    const keys = [...this.#schemas.keys()].filter((key) => key !== atArgument.name || !isAtRefused)
+    const mainKeys = keys.filter((key) => !otherNames.includes(key))
+    return unknownArgument(typed, mainKeys, otherNames)
   }
 
   /** Returns the unread tokens up to the next named argument. */
@@ -339,10 +348,14 @@ export class Assignment {
 
 const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation(text)) !== undefined
 
-/** Builds the error for an unknown key, suggesting the closest English or Spanish key if there is one. */
-export function unknownArgument(given: string, known: readonly string[]): UserError {
-  const [word] = closestMatches(given, [...known, ...known.map((key) => spellKey(key, 'es'))], 1)
-  const nearestKey = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)
+/**
+ * Builds the error for an unknown key, suggesting the closest English or Spanish key if there is one.
+ * @param unlisted keys that are only suggested for a typo. `nofailbak` must not be corrected to `failback`.
+ */
+export function unknownArgument(given: string, known: readonly string[], unlisted: readonly string[] = []): UserError {
+  const keys = [...known, ...unlisted]
+  const [word] = closestMatches(given, [...keys, ...keys.map((key) => spellKey(key, 'es'))], 1)
+  const nearestKey = word === undefined || keys.includes(word) ? word : readSpanishKey(word, keys)
   return nearestKey === undefined
     ? new UserError('unknown-argument', { given: given.slice(0, maxQuotedLength), known: known.join(', ') })
     : new UserError('unknown-argument-near', { given: given.slice(0, maxQuotedLength), near: nearestKey })

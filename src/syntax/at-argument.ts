@@ -58,8 +58,8 @@ const diskPattern = /^[^:=]+:[\d.,]+(?:[kmgt]i?b?)?$/i
 export function isNameWithValue(text: string, { args }: Command): boolean {
   if (volumePattern.test(text)) return true
   if (rankPattern.test(text)) {
-    // These arguments identify the HA commands that accept nodes with priorities.
-    const ranksNodes = 'nofailback' in args.shape || 'prefer' in args.shape || 'order' in args.shape
+    // This argument identifies the HA commands that accept nodes with priorities.
+    const ranksNodes = 'restricted' in args.shape
     if (ranksNodes) return true
   }
   return (

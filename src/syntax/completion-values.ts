@@ -30,7 +30,6 @@ const itemKinds: ReadonlyMap<string, 'guest' | 'node'> = new Map([
   ['guests', 'guest'],
   ['vmids', 'guest'],
   ['nodes', 'node'],
-  ['order', 'node'],
 ])
 const completedKinds = ['guest', 'node', 'storage', 'iso', 'pool', 'tag', 'template', 'job', 'incident', 'command']
 const maxListed = 50

@@ -14,6 +14,7 @@ import type { Values } from '../core/placeholders.ts'
 import { redactedPlaceholder } from '../core/redact.ts'
 import { describeArg, findArg, listAcceptedOptions } from '../core/values/args.ts'
 import { findAmbiguousNumber } from '../core/values/number.ts'
+import { toMainNames } from '../core/values/other-names.ts'
 import { Assignment, type GivenArguments, type ReadArguments, unknownArgument } from './assignment.ts'
 import type { Token } from './tokenize.ts'
 import { isFreeText } from './typed-value.ts'
@@ -138,11 +139,13 @@ export const argumentFaults = (given: WithValues, command: Command): UserError[]
  * @throws UserError such as `bad-argument` or `missing-argument`, with all errors at once
  */
 export function convertArguments(given: WithValues, command: Command): Record<string, unknown> {
-  refuseAll(argumentFaults(given, command))
+  // A stored request may have any of an argument's names.
+  const values = toMainNames(given.values, command.args)
+  refuseAll(argumentFaults({ values }, command))
 
   const schema = strictSchemas.get(command) ?? z.strictObject(command.args.shape)
   strictSchemas.set(command, schema)
-  return schema.parse(given.values)
+  return schema.parse(values)
 }
 
 /** Caches each command's schema, because Zod compiles a schema on first use, which takes longer than parsing a line. */

@@ -112,8 +112,8 @@ describe('six minutes after a node has failed', () => {
 
   test('the node is red and has no bars', async () => {
     const { table } = await say('node list')
-    expect(table!.rows[1]!.slice(1, 4)).toEqual(['offline', 'unknown', 'unknown'])
-    expect(table!.marks![1]!.slice(1, 4)).toEqual([{ tone: 'bad' }, {}, {}])
+    expect(table!.rows[1]!.slice(1, 5)).toEqual(['offline', '1', 'unknown', 'unknown'])
+    expect(table!.marks![1]!.slice(1, 5)).toEqual([{ tone: 'bad' }, {}, {}, {}])
   })
 
   test('"Power on" is offered only where Quorum can do it', async () => {

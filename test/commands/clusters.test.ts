@@ -35,6 +35,10 @@ test('three nodes: one may go, then none, then the cluster is read-only; every c
   const quorum = await harness.say('quorum', 'viewer')
   expect(quorum).toMatchObject({ state: 'warning', title: lastMargin })
   expect(field(quorum, 'Offline')).toBe('pve3')
+  const summarize = ({ table }: typeof quorum) => [table?.columns, table?.rows.map((row) => row.slice(0, 3))]
+  expect(quorum.table?.rows[2]?.slice(0, 3)).toEqual(['pve3', 'offline', '1'])
+  for (const line of ['cluster info', 'node list'])
+    expect(summarize(await harness.say(line, 'viewer')), line).toEqual(summarize(quorum))
   expect((await harness.say('node list', 'viewer')).title).toBe('Nodes of main: 2 of 3 online')
   const storages = await harness.say('storage list', 'viewer')
   expect(storages.table?.rows).toContainEqual(['local', 'unknown', 'pve3 (unknown)', 'dir', expect.anything(), 'no'])

@@ -20,14 +20,14 @@ describe.each([...inWholeRun('7.2'), '8.4', '9.2'] as const)('HA groups on Proxm
   test('a group is created and changed before it has guests', async () => {
     await done(harness, 'ha group create shop nodes:PVE2:2,pve1:1 nofailback:true')
     await done(harness, 'ha group set shop restricted:true')
-    expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'none']])
+    expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'no', 'none']])
   })
 
   test('guests that join later get its settings', async () => {
     await done(harness, 'ha add web group:shop')
     await done(harness, 'ha add db')
     await done(harness, 'ha set db group:shop')
-    expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'web (vm:100), db (vm:101)']])
+    expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'no', 'web (vm:100), db (vm:101)']])
     expect([await nodeAfterHaActed(100), await nodeAfterHaActed(101)]).toEqual(['pve1', 'pve1'])
     expect((await harness.say('ha migrate web pve3')).error?.code).toBe(
       pve === '9.2' ? 'ha-not-allowed' : 'ha-group-restricted',
@@ -59,7 +59,7 @@ describe.each([...inWholeRun('7.2'), '8.4', '9.2'] as const)('HA groups on Proxm
 
   test('a group outlives its last guest, and is then deleted without a question', async () => {
     await done(harness, 'ha remove db')
-    expect((await listed())[0]).toEqual(['data', 'pve3', 'no', 'no', 'none'])
+    expect((await listed())[0]).toEqual(['data', 'pve3', 'no', 'yes', 'none'])
     await done(harness, 'ha add db group:data')
     await done(harness, 'ha set db group:none')
     expect(visibleText(await done(harness, 'ha group delete data'))).not.toMatch(/confirmed/i)

@@ -29,9 +29,9 @@ describe.each([...inWholeRun('8.4'), '7.2'] as const)('Proxmox VE %s', (pve) => 
   })
 
   test('failback is changed for the group, with the line that `ha set` suggests', async () => {
-    const line = 'ha prefer grupoHA pve1:3 pve2:2 pve3:1 failback'
+    const line = 'ha group set grupoHA failback'
     expect((await refused('ha set web failback:false'))?.commands).toEqual([`${line}:false`])
-    expect(fieldOf(await done(harness, `${line}:false`), 'grupoHA: nofailback')).toBe('no → yes')
+    expect(fieldOf(await done(harness, `${line}:false`), 'Failback')).toBe('yes → no')
     expect(await harness.proxmox.haGroups()).toMatchObject([{ nofailback: true }])
     await done(harness, `${line}:true`)
     expect(await harness.proxmox.haGroups()).toMatchObject([{ nofailback: false }])
@@ -39,7 +39,7 @@ describe.each([...inWholeRun('8.4'), '7.2'] as const)('Proxmox VE %s', (pve) => 
 
   test('changed, moved, left and taken away by the same words', async () => {
     const changed = await done(harness, 'ha prefer grupoHA pve1:2 pve2:2 strict:true')
-    expect(fieldOf(changed, 'grupoHA: restricted')).toBe('no → yes')
+    expect(fieldOf(changed, 'Restricted')).toBe('no → yes')
     expect(ha().groups.get('grupoHA')).toMatchObject({ nodes: 'pve1:2,pve2:2', restricted: 1 })
     expect((await refused('ha migrate web pve3'))?.code).toBe('ha-group-restricted')
     const moved = await done(harness, 'ha migrate web pve2')

@@ -51,7 +51,7 @@ describe('a block with a mistake', () => {
     ['vm set db1 cores:many', 'bad-argument'],
     ['vm set db1 startup:early', 'bad-startup'],
     ['ha group create web nodes:pve1:high', 'ha-bad-group-nodes'],
-    ['ha prefer web pve1:high', 'ha-bad-nodes'],
+    ['ha prefer web pve1:high', 'ha-bad-group-nodes'],
     ['backup schedule web1 whenever', 'bad-schedule'],
     ['node set pve3 wakeonlan:eno1', 'bad-mac'],
     ['storage download https://example.com/a.iso checksum:abc', 'bad-checksum'],

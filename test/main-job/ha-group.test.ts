@@ -59,7 +59,7 @@ test.for([
 
   expect((await run('ha group create shop nodes:pve1:1,pve2:2 restricted:true')).state).toBe('ok')
   for (const line of ['ha group create spare pve3', 'ha group delete spare']) expect((await run(line)).state).toBe('ok')
-  expect(await listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'no', 'none']])
+  expect(await listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'none']])
 
   const joined = await run('ha group set shop guests:web,db')
   expect(joined).toMatchObject({ state: 'ok', title: 'HA group shop saved' })
@@ -72,7 +72,7 @@ test.for([
   expect(visibleText(changed)).toContain('Running on pve2: web, db')
   expect(readGroup()).toMatchObject(expected.changed)
   expect([...ha.resources.values()]).toMatchObject([{ keys: expected.guest }, { keys: expected.guest }])
-  expect(await listGroups()).toEqual([['shop', 'pve3:5 pve2:1', 'no', 'yes', 'web (vm:100), db (vm:101)']])
+  expect(await listGroups()).toEqual([['shop', 'pve3:5 pve2:1', 'no', 'no', 'web (vm:100), db (vm:101)']])
 
   const failedBack = await run('ha group set shop nofailback:false')
   expect(visibleText(failedBack)).toContain('Migrated from pve2 to pve3: web, db')

@@ -32,6 +32,7 @@ import { describeDrainEffects } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.ts'
 import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
 import { observe, ReadBackFailed } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
@@ -92,8 +93,9 @@ export default defineWorker({
 
     await writeChanges(context)
     const readBack = await confirmAndSaveDrafts(context)
-    // Deleting a group doesn't move any guests.
-    if (payload.deletedDrafts?.length) return step.finish(readBack, { values: describeChanges(context) })
+    // Deleting a group or rule doesn't move any guests.
+    const title = describeDeletion(context)
+    if (title) return step.finish(readBack, { title, values: describeChanges(context), summary: { fields: [] } })
 
     const migrations = await waitForMigrations(context)
     let result = await describeMigrations(context, migrations)
@@ -188,6 +190,16 @@ async function saveDrafts({ payload, job, drafts }: Context): Promise<void> {
   for (const name of payload.deletedDrafts ?? []) await drafts.forget(job.cluster, name)
 }
 
+/** Returns the card's title if the job's purpose is to delete a group or a rule. */
+function describeDeletion({ payload: { changes, deletedDrafts = [] }, strings: { ha } }: Context): string | undefined {
+  if (deletedDrafts.length > 0) return interpolate(ha.groups.deleted, { group: deletedDrafts.join(', ') })
+  if (!deletesOnlyRules(changes)) return undefined
+  return interpolate(ha.rules.deleted, { rule: changes.map(({ id }) => id).join(', ') })
+}
+
+const deletesOnlyRules = (changes: readonly HaChange[]): boolean =>
+  changes.length > 0 && changes.every(({ what, to }) => what === 'rule' && !to)
+
 /** Returns the values for the card's title: what was changed, and whether it was saved or deleted. */
 function describeChanges({ payload, translate }: Context): Result['values'] {
   const { changes, savedDrafts = [], deletedDrafts = [] } = payload
@@ -195,7 +207,7 @@ function describeChanges({ payload, translate }: Context): Result['values'] {
 
   const changedIds = [...new Set(changes.map((change) => change.id))]
   const names = changedIds.length > 0 ? changedIds : savedDrafts.map((draft) => draft.name)
-  return { what: names.join(', '), now: translate('written') }
+  return { what: names.join(', '), now: translate(deletesOnlyRules(changes) ? 'deleted' : 'written') }
 }
 
 /** Waits for the migrations that the changes cause, so that the next command finds the guests on their final nodes. */
@@ -292,7 +304,7 @@ async function addGuestReport(
   groupResult.summary?.fields.push(...describeDrainEffects(ha, payload.changes, drains, strings, reachedNodes))
 
   const warnings = [...(result.warnings ?? []), ...failover.warnings]
-  return { ...result, ...groupResult, warnings, actions: failover.actions }
+  return { ...result, ...groupResult, warnings, actions: [...failover.actions, ...(groupResult.actions ?? [])] }
 }
 
 /** Returns the payload fields that make the job wait until the guests reach `state`. Commands call this to plan. */

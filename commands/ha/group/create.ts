@@ -7,13 +7,11 @@
  * have at least one guest, so Quorum stores a group without guests as a draft in Redis and replies immediately, without
  * a job.
  */
-import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
+import { newGroupArguments } from '../../../src/cluster/ha/group-arguments.ts'
 import { HaGroups, parseGroupNodes } from '../../../src/cluster/ha/group-plans.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { UserError } from '../../../src/core/errors.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
-import { arg } from '../../../src/core/values/args.ts'
 import { anyNode } from '../../../src/core/work/subjects.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './create.text.ts'
@@ -27,14 +25,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   workers: [haConfig],
 
-  args: z.object({
-    name: arg.text(),
-    // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
-    nodes: arg.text({ lists: 'rankedNodes' }),
-    guests: arg.text({ lists: 'guests' }).optional(),
-    restricted: arg.boolean().optional(),
-    nofailback: arg.boolean().optional(),
-  }),
+  args: newGroupArguments,
   positionals: ['name', 'nodes'],
   // The optional argument that the form shows right away. The rest are behind its "More" button.
   mainArguments: ['guests'],
@@ -50,9 +41,6 @@ export default defineCommand({
 
   async plan(context) {
     const name = parseRuleName(context.args.name)
-    // `ha set GUEST group:none` takes a guest out of its group, so no group may have that name.
-    if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
-
     const groups = await HaGroups.readForSaving(context)
 
     // Reject a name that an existing group or draft has, because `planSave` would silently overwrite that group.
@@ -63,10 +51,6 @@ export default defineCommand({
       // arguments.
       throw context.userError('ha-group-exists', { group: name }).withAlreadyDone({ differsIn })
     }
-    // Other kinds of rule, such as "keep these guests apart", share a namespace with groups.
-    if (groups.hasRule(name)) throw new UserError('ha-name-taken', { rule: name })
-
-    const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }
-    return groups.planSave(haConfig, emptyGroup, context.args)
+    return groups.planSave(haConfig, groups.createEmpty(name), context.args)
   },
 })

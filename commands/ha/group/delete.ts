@@ -9,6 +9,7 @@ import { HaGroups } from '../../../src/cluster/ha/group-plans.ts'
 import { defineCommand, findItemToDelete } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
+import { withOtherNames } from '../../../src/core/values/other-names.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './delete.text.ts'
 
@@ -18,7 +19,7 @@ export default defineCommand({
   subjects: { changes: ['group:{name}', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   workers: [haConfig],
-  args: z.object({ name: arg.text({ names: 'group' }) }),
+  args: z.object({ name: withOtherNames(arg.text({ names: 'group' }), { rule: 'same' }) }),
   positionals: ['name'],
   text,
   phrases,

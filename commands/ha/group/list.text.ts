@@ -11,12 +11,15 @@ export const text = defineTexts({
     args: {},
     strings: {
       title: 'HA groups of {cluster}: {count}',
+      titleWithRules: 'HA groups and rules of {cluster}: {count}',
       none: 'To create one: ha group create NAME nodes:{nodes}',
       change: 'Change {name}',
+      changeAny: 'Change a group',
       addTo: 'Add a guest to {name}',
       add: 'Add a guest to HA',
       create: 'New group',
-      inactive: 'Proxmox does not apply {group}: its rule is disabled or has a conflict. See: ha rules',
+      disabled: 'Proxmox does not apply {rule}, because it is disabled.',
+      ignored: 'Proxmox does not apply {rule}: {raw}',
     },
   },
   es: {
@@ -26,12 +29,15 @@ export const text = defineTexts({
     args: {},
     strings: {
       title: 'Grupos de HA de {cluster}: {count}',
+      titleWithRules: 'Grupos y reglas de HA de {cluster}: {count}',
       none: 'Para crear uno: ha group create NAME nodes:{nodes}',
       change: 'Cambiar {name}',
+      changeAny: 'Cambiar un grupo',
       addTo: 'Agregar un guest a {name}',
       add: 'Agregar un guest a HA',
       create: 'Nuevo grupo',
-      inactive: 'Proxmox no aplica {group}: su regla está desactivada o tiene un conflicto. Mira: ha rules',
+      disabled: 'Proxmox no aplica {rule}, porque su regla está desactivada.',
+      ignored: 'Proxmox no aplica {rule}: {raw}',
     },
   },
 })

@@ -5,14 +5,13 @@
  * `nodes` replaces the group's nodes, while `guests` adds to its guests. An omitted argument leaves that setting
  * unchanged, so none of the arguments may have a default.
  *
- * On Proxmox VE 9, a group is stored as a node affinity rule, and `nofailback` is stored on each guest.
+ * On Proxmox VE 9, a group is stored as a node affinity rule, and `failback` is stored on each guest.
  */
-import { z } from 'zod'
 import { toCompleteNodeList } from '../../../src/cluster/ha/exact-arguments.ts'
+import { existingGroupArguments } from '../../../src/cluster/ha/group-arguments.ts'
 import { HaGroups, parseGroupNodes } from '../../../src/cluster/ha/group-plans.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
-import { arg } from '../../../src/core/values/args.ts'
 import { anyNode } from '../../../src/core/work/subjects.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 import { examples, phrases, text } from './set.text.ts'
@@ -25,15 +24,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   workers: [haConfig],
 
-  args: z.object({
-    // `names` declares that the value is the name of an existing group.
-    name: arg.text({ names: 'group' }),
-    // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
-    nodes: arg.text({ lists: 'rankedNodes' }).optional(),
-    guests: arg.text({ lists: 'guests' }).optional(),
-    restricted: arg.boolean().optional(),
-    nofailback: arg.boolean().optional(),
-  }),
+  args: existingGroupArguments,
   positionals: ['name', 'nodes'],
   // The optional arguments that the form shows right away. The rest are behind its "More" button.
   mainArguments: ['nodes', 'guests'],

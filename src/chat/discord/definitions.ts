@@ -18,11 +18,13 @@ import type { z } from 'zod'
 import type { Language } from '../../core/language.ts'
 import { type ArgFacts, describeArg } from '../../core/values/args.ts'
 import { maxTimeLength } from '../../core/values/later-time.ts'
+import type { OtherName } from '../../core/values/other-names.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { isCompleted } from '../../syntax/completion-values.ts'
 import {
   groupByWord,
   hasAtOption,
+  listOtherOptions,
   type ShortPicker,
   type SlashCommand,
   slashCommands,
@@ -170,6 +172,7 @@ function buildSubcommand(
 function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
   const { own, shared } = splitArguments(entry)
   const options = own.map((name) => buildArgumentOption(entry, name, limit))
+  options.push(...listOtherOptions(entry).map((other) => buildOtherOption(entry, other, limit)))
   // Discord allows 25 options, so the arguments that don't fit share the text option `more`.
   if (shared.length > 0) {
     const usage = shared.map((name) => `${name}:…`).join(' ')
@@ -200,7 +203,19 @@ function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIAp
 function buildArgumentOption(entry: Entry, name: string, limit: number): APIApplicationCommandBasicOption {
   const argFacts = describeArg(entry.command.args.shape[name] as z.ZodType)
   const baseOption = buildTypedOption(argFacts, buildNameAndDescription(name, argumentStrings(entry, name), limit))
-  return argFacts.required ? { ...baseOption, required: true } : baseOption
+  const hasOtherOption = listOtherOptions(entry).some(({ mainName }) => mainName === name)
+  return argFacts.required && !hasOtherOption ? { ...baseOption, required: true } : baseOption
+}
+
+function buildOtherOption(entry: Entry, other: OtherName, limit: number): APIApplicationCommandBasicOption {
+  const { name, mainName, meaning } = other
+  const strings = {
+    same: { en: `The same as ${mainName}`, es: `Lo mismo que ${mainName}` },
+    opposite: { en: `The opposite of ${mainName}`, es: `Lo contrario de ${mainName}` },
+  }
+  const option = buildNameAndDescription(name, strings[meaning], limit)
+  const { kind } = describeArg(entry.command.args.shape[mainName] as z.ZodType)
+  return kind === 'boolean' ? { type: OptionType.Boolean, ...option } : { type: OptionType.String, ...option }
 }
 
 function argumentStrings({ command: { args, text } }: Entry, name: string): Strings {

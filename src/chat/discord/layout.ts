@@ -10,6 +10,7 @@
 import type { z } from 'zod'
 import type { Config } from '../../config/assemble.ts'
 import { describeArg } from '../../core/values/args.ts'
+import { listOtherArgumentNames, type OtherName } from '../../core/values/other-names.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 
@@ -102,6 +103,21 @@ export function splitArguments({ command }: Entry): { own: string[]; shared: str
   if (names.length <= room) return { own: names, shared: [] }
   return { own: names.slice(0, room - 1), shared: names.slice(room - 1) }
 }
+
+/**
+ * The options that releases have registered under another of an argument's names. The parser reads all such names, but
+ * Discord only accepts registered options, and lists each of them.
+ */
+const establishedOptions: Readonly<Record<string, readonly string[]>> = {
+  'ha add': ['prefer'],
+  'ha set': ['prefer'],
+  'ha prefer': ['order', 'strict'],
+  'ha group create': ['nofailback'],
+  'ha group set': ['nofailback'],
+}
+
+export const listOtherOptions = ({ path, command }: Entry): OtherName[] =>
+  listOtherArgumentNames(command.args).filter(({ name }) => establishedOptions[path]?.includes(name))
 
 /**
  * Returns whether the command gets the scheduling option `at`. It never displaces another option, so if there is no

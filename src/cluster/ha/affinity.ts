@@ -151,6 +151,10 @@ export function findAppliedAffinity(affinities: Affinities, sid: string): NodeAf
 /** The priority of the nodes that a rule doesn't select. HA uses them last, and never if the rule is strict. */
 export const lastResortPriority = -1
 
+/** Returns whether a node affinity lists the node or, if it lists nodes to avoid, doesn't list it. */
+export const selectsNode = (affinity: NodeAffinity, node: string): boolean =>
+  priorityOf(affinity, node) !== lastResortPriority
+
 /** Returns the priority that a node affinity gives to a node. */
 export function priorityOf({ nodes, avoidsNodes }: NodeAffinity, node: string): number {
   const listed = nodes.find((ranked) => ranked.node === node)
@@ -161,7 +165,7 @@ export function priorityOf({ nodes, avoidsNodes }: NodeAffinity, node: string): 
 /** Returns those of `nodes` that a node affinity allows, which is all of them unless it is strict. */
 export function nodesAllowedBy(affinity: NodeAffinity | undefined, nodes: readonly string[]): string[] {
   if (!affinity?.strict) return [...nodes]
-  return nodes.filter((node) => priorityOf(affinity, node) !== lastResortPriority)
+  return nodes.filter((node) => selectsNode(affinity, node))
 }
 
 /** Returns those of `nodes` that the guest may run on. */
@@ -295,15 +299,4 @@ export function effectsOfMove(
   }
 
   return effects
-}
-
-const exampleNodeCount = 3
-
-/** Returns an example ranking of up to three nodes, such as `pve1:2 pve2:1`, for use in a suggested command. */
-export function suggestRanking(nodes: readonly { name: string }[]): string {
-  const names = nodes
-    .map(({ name }) => name)
-    .sort()
-    .slice(0, exampleNodeCount)
-  return names.map((name, index) => `${name}:${names.length - index}`).join(' ')
 }

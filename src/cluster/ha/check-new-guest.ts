@@ -18,6 +18,7 @@ import { allowedNodes, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { moveWarnings } from './config-plan.ts'
 import { chooseOwnGroupName, formatRestriction, listFitNodes } from './failover/restricted-group.ts'
+import type { NodeGroup } from './groups.ts'
 import { describeRisk, readGuestStorageRisks } from './storage-risks.ts'
 
 const texts = defineTexts({
@@ -47,8 +48,8 @@ interface CheckOptions {
   failback: boolean
   /** If true, problems that prevent a start on other nodes produce warnings instead of errors. */
   anyway?: boolean | undefined
-  /** Whether a refusal may suggest a new group. That is no answer to a command that is itself about a group. */
-  maySuggestGroup?: boolean
+  /** The group that the command saves, if any. A refusal then suggests restricting that one instead of a new group. */
+  savedGroup?: NodeGroup
 }
 
 export function warnOfTooFewNodes(
@@ -67,7 +68,7 @@ export function warnOfTooFewNodes(
 export async function checkNewGuest(
   { proxmox, cluster, strings, services, caller, signal }: Context,
   facts: GuestFacts,
-  { snapshot, changes, startFacts, failback, anyway, maySuggestGroup }: CheckOptions,
+  { snapshot, changes, startFacts, failback, anyway, savedGroup }: CheckOptions,
 ): Promise<string[]> {
   const { guest, sid, config } = facts
   const { name, vmid, node } = guest
@@ -86,10 +87,16 @@ export async function checkNewGuest(
   // Report all problems together, so that the user doesn't fix one only to be rejected for the next.
   const problems = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
   const fitNodes = listFitNodes(findStartBlockers(guest, config, startFacts, nodeNames), nodeNames)
-  if (blockers[0] && !anyway && maySuggestGroup && fitNodes.length > 1) {
-    const group = chooseOwnGroupName(toAffinities(snapshot), vmid, await services.drafts.list(cluster))
-    const values = { problems: problems.join(' '), group, restriction: formatRestriction(fitNodes) }
-    throw UserError.unchecked(blockers[0].code, { ...blockers[0].values, ...values, textCode: 'ha-some-nodes' })
+  const [firstBlocker] = blockers
+  if (firstBlocker && !anyway && fitNodes.length > 1) {
+    const values = { ...firstBlocker.values, problems: problems.join(' ') }
+    if (!savedGroup) {
+      const group = chooseOwnGroupName(toAffinities(snapshot), vmid, await services.drafts.list(cluster))
+      const restriction = formatRestriction(fitNodes)
+      throw UserError.unchecked(firstBlocker.code, { ...values, group, restriction, textCode: 'ha-some-nodes' })
+    }
+    const hasOnlyFitNodes = !savedGroup.avoidsNodes && savedGroup.nodes.every(({ node }) => fitNodes.includes(node))
+    if (hasOnlyFitNodes) throw UserError.unchecked(firstBlocker.code, { ...values, textCode: 'ha-not-restricted' })
   }
   if (!anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
 
@@ -103,9 +110,15 @@ export async function checkNewGuest(
     warnings.push(interpolate(texts[caller.language].replica, { nodes: replicaNodes.join(', ') }))
   for (const risk of risks) warnings.push(describeRisk(risk, strings))
 
-  const isStarted = changes.some(({ what, id, to }) => what === 'resource' && id === sid && to?.state === 'started')
-  if (isStarted && facts.state.status === 'stopped') warnings.push(texts[caller.language].starts)
   return [...warnings, ...moveWarnings(snapshot, changes, { sid, node, failback }, strings)]
+}
+
+/** Returns a warning if these changes make HA start the stopped guest. */
+export function warnOfStart({ sid, state }: GuestFacts, changes: readonly HaChange[], language: Language): string[] {
+  const isAdded = changes.some(
+    ({ what, id, was, to }) => what === 'resource' && id === sid && !was && to?.state === 'started',
+  )
+  return isAdded && state.status === 'stopped' ? [texts[language].starts] : []
 }
 
 /**

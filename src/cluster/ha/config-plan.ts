@@ -8,7 +8,7 @@
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
-import { type JobPlan, transientWarning } from '../../core/command.ts'
+import { type JobPlan, transientWarning, type Warning } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { getLanguage, interpolate } from '../../core/language.ts'
@@ -37,7 +37,7 @@ export function planChanges(
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
   strings: Strings,
-  warnings: readonly string[],
+  warnings: readonly Warning[],
 ): SharedPlan {
   refuseLossOfMeaning(changes)
   const downtimeWarnings = stopWarnings(snapshot, changes, strings)
@@ -155,8 +155,10 @@ export function stopWarnings(snapshot: HaSnapshot, changes: readonly HaChange[],
   }
 
   const restartedSids = findRestartedContainers(snapshot, changes)
-  if (restartedSids.length > 0)
-    warnings.push(interpolate(strings.ha.warnings.restarts, { guests: restartedSids.join(', ') }))
+  if (restartedSids.length > 0) {
+    const guests = restartedSids.map(nameGuestsOf(snapshot)).join(', ')
+    warnings.push(interpolate(strings.ha.warnings.restarts, { guests }))
+  }
 
   return warnings
 }

@@ -16,12 +16,11 @@ import {
   type Affinities,
   allowedNodes,
   formatRankedNodes,
-  lastResortPriority,
   listCompanions,
   listResourceAffinities,
   type NodeAffinity,
-  priorityOf,
   type ResourceAffinity,
+  selectsNode,
 } from './affinity.ts'
 
 /** A problem with a rule. `code` selects the error message, and `values` fills in its placeholders. */
@@ -112,8 +111,6 @@ function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[]
   return [...conflicts, ...checkNodesExist(rule, context), ...checkGuestsAreManaged(rule, context)]
 }
 
-const selectsNode = (rule: NodeAffinity, node: string): boolean => priorityOf(rule, node) !== lastResortPriority
-
 /**
  * Reports each listed node that doesn't exist. The suggested fix drops those but keeps the priorities and strictness.
  */
@@ -125,7 +122,7 @@ function checkNodesExist(rule: NodeAffinity, context: RuleContext): Conflict[] {
   // placeholder.
   const replacement = rule.strict ? 'NODES' : context.nodes.join(', ')
   const ranking = knownNodes.length > 0 ? formatRankedNodes(knownNodes, ' ') : replacement
-  const repair = rule.strict ? `${ranking} strict:true` : ranking
+  const repair = rule.strict ? `${ranking} restricted:true` : ranking
 
   return unknownNodes.map(({ node }) => {
     const conflict = createConflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', '), repair })
@@ -138,7 +135,8 @@ function checkNodesExist(rule: NodeAffinity, context: RuleContext): Conflict[] {
 
 function checkResourceAffinity(rule: ResourceAffinity, context: RuleContext): Conflict[] {
   const conflicts = checkGuestsAreManaged(rule, context)
-  if (new Set(rule.sids).size < 2) conflicts.unshift(createConflict('ha-needs-two', rule.name, {}))
+  if (new Set(rule.sids).size < 2)
+    conflicts.unshift(createConflict('ha-needs-two', rule.name, { command: `ha ${rule.kind}` }))
   return conflicts
 }
 

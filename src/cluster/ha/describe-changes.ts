@@ -10,8 +10,7 @@ import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { formatRankedNodes } from './affinity.ts'
-import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
-import type { SavedDraft } from './drafts.ts'
+import type { GroupChange, GroupSettings, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
 import { setDrainMarks } from './drain/drain-holds.ts'
 
 /** Returns the name of the guest with this HA ID, such as `vm:100`. Any other ID is returned unchanged. */
@@ -20,10 +19,11 @@ export type NameOf = (id: string) => string
 /** Proxmox's default settings for a guest that is added to HA. */
 const defaultResource: ResourceSettings = { state: 'started', maxRestart: 1, maxRelocate: 1, failback: true }
 
-/** Which terms to use for labels: those of affinity rules (Proxmox VE 9) or of HA groups (earlier versions). */
-type Vocabulary = 'rules' | 'groups'
-
-const chooseVocabulary = ({ what }: HaChange): Vocabulary => (what === 'rule' ? 'rules' : 'groups')
+/**
+ * The names of a group's settings. Cards use ours on every version. The steps for Proxmox's web interface use those of
+ * its dialog for rules (Proxmox VE 9) or for groups (earlier versions).
+ */
+type Vocabulary = 'cards' | 'rules' | 'groups'
 
 /**
  * Returns a field for each changed setting, as `before → after`, or with just the value for a new guest, rule or group.
@@ -33,33 +33,32 @@ export function describeChanges(changes: readonly HaChange[], strings: Strings, 
   return changes.flatMap((change) => {
     // Prefix the labels with the ID, unless only one guest changes, in which case the plan's title already names it.
     const prefix = changes.length > 1 || change.what !== 'resource' ? `${change.id}: ` : ''
-    const fields = describeChange(change, chooseVocabulary(change), strings, nameOf)
+    const fields = describeChange(change, strings, nameOf)
     return fields.map((field) => ({ ...field, name: prefix + field.name }))
   })
 }
 
-/** Returns the fields for a draft: an empty group that only Quorum stores, because Proxmox VE 9 rules need a guest. */
-export function describeDraft({ name, ...settings }: SavedDraft, strings: Strings): Field[] {
-  const fields = describeChange({ what: 'group', id: name, was: null, to: settings }, 'rules', strings, (id) => id)
-  return fields.map((field) => ({ ...field, name: `${name}: ${field.name}` }))
-}
+/** Returns a field for each setting of a group that changes, however Proxmox stores it. A new group's `was` is null. */
+export const describeGroupChange = (was: GroupSettings | null, to: GroupSettings, strings: Strings): Field[] =>
+  describeChange({ what: 'group', id: '', was, to }, strings, (id) => id)
 
 /** Returns each changed setting with Proxmox's own values, such as `Max. restarts 1 → 3`. */
 export const listChangedSettings = (change: HaChange, strings: Strings): string[] =>
-  compareSettings(change, chooseVocabulary(change), strings).map(({ name, value }) => `${name} ${value}`)
+  compareSettings(change, change.what === 'rule' ? 'rules' : 'groups', strings).map(
+    ({ name, value }) => `${name} ${value}`,
+  )
 
-function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strings, nameOf: NameOf): Field[] {
+function describeChange(change: HaChange, strings: Strings, nameOf: NameOf): Field[] {
   const { labels } = strings.ha
   const { no } = strings.common
   // Both records map a label to a formatted value, as in `{ 'Max. restarts': '1' }`.
   const defaults: Record<string, string> = {
     ...describeResourceSettings(defaultResource, strings),
-    [labels.strict]: no,
-    restricted: no,
+    [labels.restricted]: no,
   }
   const readableValues = describeReadably(change, strings, nameOf)
 
-  return compareSettings(change, vocabulary, strings).map(({ name, value }) => {
+  return compareSettings(change, 'cards', strings).map(({ name, value }) => {
     const field: Field = { name, value: readableValues[name] || value }
     const isDefault = !change.was && value === defaults[name]
     if (isDefault || (!change.to && name !== labels.guests)) field.weight = 'detail'
@@ -124,8 +123,8 @@ function describeSettings(settings: HaChange['to'], vocabulary: Vocabulary, stri
 
   if (settings.nodes.length > 0) {
     values[settings.avoidsNodes ? labels.avoidedNodes : labels.nodes] = formatRankedNodes(settings.nodes, ' ')
-    // `restricted` and `nofailback` are Proxmox's own names for a group's settings, so they aren't translated.
-    values[vocabulary === 'groups' ? 'restricted' : labels.strict] = settings.strict ? yes : no
+    const restrictedLabels = { cards: labels.restricted, rules: 'Strict', groups: 'restricted' }
+    values[restrictedLabels[vocabulary]] = settings.strict ? yes : no
   }
 
   if ('sids' in settings) values[labels.guests] = settings.sids.join(', ')

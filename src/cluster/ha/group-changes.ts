@@ -22,7 +22,7 @@ interface CurrentGroups {
   groups: NodeGroup[]
 }
 
-interface FailbackChoice {
+export interface FailbackChoice {
   /** The user's setting, or `undefined` if they gave none. */
   nofailback?: boolean | undefined
 }

@@ -1,10 +1,10 @@
 /**
- * `HaGroups` reads a cluster's HA groups and builds the plans for the `ha group` commands. An HA group is a ranked list
- * of the nodes on which high availability (HA) should run some guests, such as `pve1:2,pve2:1`. It is stored in one of
- * three ways:
+ * `HaGroups` reads a cluster's HA groups and builds the plans of all commands that save or delete one. A group is a
+ * ranked list of the nodes on which HA should run some guests, such as `pve1:2,pve2:1`. It is stored in one of three
+ * ways:
  *
  * - Before Proxmox VE 9, as a native group.
- * - Since version 9 (when `snapshot.rules` exists), as a node affinity rule. `nofailback` (don't move back to a
+ * - Since version 9 (when `snapshot.rules` exists), as a node affinity rule. Failback (moving back to a
  *   preferred node) then becomes a setting of each guest.
  * - As a "draft" in Redis while it is empty, because version 9 rejects a rule without guests.
  *
@@ -15,6 +15,7 @@ import { type CommandStrings, type Plan, type PlanContext, planAction, planJob }
 import { listMismatches, UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, RankedNode } from '../../proxmox/port.ts'
@@ -29,14 +30,16 @@ import {
 } from '../guests/ha-state.ts'
 import { readPlacementAhead } from '../guests/prediction.ts'
 import { formatRankedNodes, parseNodes, sortByPriority } from './affinity.ts'
-import { type HaChange, withoutUnchanged } from './changes.ts'
+import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
-import { planChanges, refuseConflicts, summarizeChanges } from './config-plan.ts'
-import { describeDraft, shellCommand } from './describe-changes.ts'
+import { planChanges, refuseConflicts } from './config-plan.ts'
+import { describeGroupChange, shellCommand } from './describe-changes.ts'
 import type { SavedDraft } from './drafts.ts'
 import { describeDrainEffects } from './drain/drain-holds.ts'
+import { listStartedSids } from './failover/changed-model.ts'
 import { withFailoverCheck } from './failover/check-change.ts'
-import { computeDeleteChanges, computeSaveChanges } from './group-changes.ts'
+import type { GroupArguments } from './group-arguments.ts'
+import { computeDeleteChanges, computeSaveChanges, type FailbackChoice } from './group-changes.ts'
 import { draftsAfter, findGroup, listGroups, type NodeGroup, requireGroup, saveAsRule, toDraft } from './groups.ts'
 import { checkNewMembers, chooseHaState, readNewMembers, withNewMembers } from './new-members.ts'
 import { avoidsNodesError, refuseLossOfMeaning } from './rule-meaning.ts'
@@ -57,14 +60,6 @@ interface ConfigPayload {
   alsoAwaits?: { sid: string; name: string }[]
   /** The group's name, for the title of the job's result. */
   group?: string
-}
-
-/** The arguments as the user typed them. An omitted setting keeps its current value. */
-interface GroupArguments {
-  nodes?: string | undefined
-  guests?: string | undefined
-  restricted?: boolean | undefined
-  nofailback?: boolean | undefined
 }
 
 /** A group with the user's settings applied, and what it takes to save it. */
@@ -111,9 +106,17 @@ export class HaGroups {
     return requireGroup(this.groups, name)
   }
 
-  /** Returns whether a rule of any kind has this name. Only Proxmox VE 9 has rules. */
-  hasRule(name: string): boolean {
-    return this.snapshot.rules?.some(({ rule }) => rule === name) ?? false
+  /**
+   * Returns a group without nodes or guests, for `planSave` to fill in.
+   * @throws UserError if no group may have this name
+   */
+  createEmpty(name: string): NodeGroup {
+    // `ha set GUEST group:none` takes a guest out of its group.
+    if (name.toLowerCase() === 'none') throw new UserError('ha-group-reserved')
+    // Other kinds of rule, such as "keep these guests apart", share a namespace with groups.
+    if (this.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
+
+    return { name, nodes: [], strict: false, nofailback: false, sids: [] }
   }
 
   /** Returns the names of the arguments that a group doesn't match. It may have more guests than were listed. */
@@ -123,7 +126,7 @@ export class HaGroups {
       nodes: !group.avoidsNodes && toComparable(typedNodes) === toComparable(group.nodes),
       guests: this.#hasListedGuests(group, args),
       restricted: args.restricted === group.strict,
-      nofailback: args.nofailback === group.nofailback,
+      failback: args.failback === !group.nofailback,
     })
   }
 
@@ -140,25 +143,26 @@ export class HaGroups {
     }
 
     const listedGuests = this.#findListedGuests(args)
+    const nofailback = args.failback === undefined ? undefined : !args.failback
     const group: NodeGroup = {
       ...currentGroup,
       nodes: args.nodes === undefined ? currentGroup.nodes : this.#resolveNodes(args.nodes),
       strict: args.restricted ?? currentGroup.strict,
-      nofailback: args.nofailback ?? currentGroup.nofailback,
+      nofailback: nofailback ?? currentGroup.nofailback,
       sids: addGuests(currentGroup.sids, listedGuests),
     }
     if (this.#isDraft(group)) return this.#planSavingDraft(group)
 
-    const update = await this.#computeUpdate(group, listedGuests, args)
+    const update = await this.#computeUpdate(group, listedGuests, { nofailback })
     const isUnchanged = update.changes.length === 0 && group.nofailback === currentGroup.nofailback
     // `withAlreadyDone` lets a pasted block of commands treat this error as "already done".
     if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name }).withAlreadyDone()
     refuseLossOfMeaning(update.changes)
     refuseConflicts(this.snapshot, update.changes, group.name)
 
-    const details = await this.#describeUpdate(update, currentGroup)
+    const details = await this.#describeUpdate(update, args)
     const plan = planJob(worker.job(this.#buildPayload(update)), details)
-    return withFailoverCheck(this.#context, plan)
+    return withFailoverCheck(this.#context, plan, args)
   }
 
   /** Plans the deletion of a group. If it has guests, the user must confirm, and the guests stay under HA. */
@@ -175,6 +179,7 @@ export class HaGroups {
       title: interpolate(texts.delete, { group: group.name }),
       running: interpolate(texts.deleting, { group: group.name }),
       ...planChanges(snapshot, changes, strings, []),
+      fields: [{ name: strings.ha.labels.nodes, value: describeGroupNodes(group, strings) }],
     }
     if (group.sids.length > 0) {
       details.risk = 'endangers'
@@ -182,6 +187,28 @@ export class HaGroups {
     }
 
     return planJob(worker.job({ changes, deletedDrafts: [group.name] }), details)
+  }
+
+  /**
+   * Plans the deletion of a rule that keeps guests together or apart.
+   * @throws UserError if there is no such rule. In a pasted block of commands, that counts as already done.
+   */
+  planDeletingRule(worker: ConfigWorker, name: string): Plan {
+    const { snapshot } = this
+    const { cluster, strings } = this.#context
+    // Before Proxmox VE 9 there are only groups.
+    if (!snapshot.rules) throw new UserError('ha-no-group', { group: name }).withAlreadyDone()
+
+    const rule = snapshot.rules.find((candidate) => candidate.rule === name)
+    if (!rule) throw new UserError('ha-no-rule', { rule: name }).withAlreadyDone()
+    refuseWithoutQuorum(snapshot, cluster)
+
+    const changes: HaChange[] = [{ what: 'rule', id: name, was: ruleSettings(rule), to: null }]
+    return planJob(worker.job({ changes }), {
+      title: interpolate(strings.ha.rules.delete, { rule: name }),
+      running: interpolate(strings.ha.rules.deleting, { rule: name }),
+      ...planChanges(snapshot, changes, strings, []),
+    })
   }
 
   #isDraft(group: NodeGroup): boolean {
@@ -210,11 +237,11 @@ export class HaGroups {
     return sortByPriority(nodes)
   }
 
-  async #computeUpdate(group: NodeGroup, listedGuests: Guest[], args: GroupArguments): Promise<GroupUpdate> {
+  async #computeUpdate(group: NodeGroup, listedGuests: Guest[], choice: FailbackChoice): Promise<GroupUpdate> {
     const { snapshot, groups } = this
     const newMembers = await readNewMembers({ ...this.#context, snapshot }, listedGuests)
     const changes = withNewMembers(snapshot, newMembers, (snapshotWithMembers) =>
-      computeSaveChanges({ snapshot: snapshotWithMembers, groups }, group, args),
+      computeSaveChanges({ snapshot: snapshotWithMembers, groups }, group, choice),
     )
     return { group, changes: withoutUnchanged(changes), newMembers }
   }
@@ -223,19 +250,18 @@ export class HaGroups {
    * Returns the title, fields and warnings that the user sees.
    * @throws UserError if a new member couldn't start on another node
    */
-  async #describeUpdate({ group, changes, newMembers }: GroupUpdate, currentGroup: NodeGroup) {
+  async #describeUpdate({ group, changes, newMembers }: GroupUpdate, { anyway }: GroupArguments) {
     const { snapshot } = this
     const { cluster, services, strings } = this.#context
 
-    const memberWarnings = await checkNewMembers({ ...this.#context, snapshot }, newMembers, group, changes)
-    const details = planChanges(snapshot, changes, strings, [...memberWarnings, ...this.#listWarnings(group)])
+    const warnings = await checkNewMembers({ ...this.#context, snapshot }, newMembers, { group, changes, anyway })
+    // The failover check names each started guest that would stay down.
+    if (listStartedSids(snapshot, changes, changes).size === 0) warnings.push(...this.#warnOfOneNode(group))
+    const details = planChanges(snapshot, changes, strings, warnings)
 
-    // The full settings of each new member would fill the screen.
-    const changeFields = newMembers.length > 0 ? summarizeChanges(snapshot, changes, strings) : details.fields
-    const fields = [...(changeFields ?? [])]
-    if (currentGroup.sids.length > 0) {
-      fields.push({ name: strings.ha.labels.guests, value: nameGuests(snapshot, group.sids) })
-    }
+    const stored = this.groups.find(({ name }) => name === group.name)
+    const settings = describeGroupChange(stored ? toDraft(stored) : null, toDraft(group), strings)
+    const fields = [...settings, ...this.#describeGuests(group)]
     const drains = await services.drains.list(cluster)
     fields.push(...describeDrainEffects(snapshot, changes, drains, strings))
 
@@ -245,6 +271,23 @@ export class HaGroups {
       ...details,
       fields,
     }
+  }
+
+  /** Returns a field with the group's guests, and one for each other group that some of them leave. */
+  #describeGuests({ name, sids }: NodeGroup): Field[] {
+    const { ha } = this.#context.strings
+    if (sids.length === 0) return []
+
+    const fields: Field[] = [{ name: ha.labels.guests, value: nameGuests(this.snapshot, sids) }]
+    for (const other of this.groups) {
+      const leaving = other.sids.filter((sid) => sids.includes(sid))
+      if (other.name === name || leaving.length === 0) continue
+      fields.push({
+        name: interpolate(ha.groups.leaves, { group: other.name }),
+        value: nameGuests(this.snapshot, leaving),
+      })
+    }
+    return fields
   }
 
   #buildPayload({ group, changes, newMembers }: GroupUpdate): ConfigPayload {
@@ -268,15 +311,9 @@ export class HaGroups {
     return payload
   }
 
-  #listWarnings({ nodes, strict, avoidsNodes, nofailback, sids }: NodeGroup): string[] {
-    if (avoidsNodes) return []
-
-    const texts = this.#context.strings.ha.groups
-    const onlyNode = nodes.length === 1 ? nodes[0] : undefined
-    const warnings: string[] = []
-    if (sids.length > 0 && !nofailback) warnings.push(texts.failsBack)
-    if (strict && onlyNode) warnings.push(interpolate(texts.oneNode, { node: onlyNode.node }))
-    return warnings
+  #warnOfOneNode({ nodes: [first, ...others], strict, avoidsNodes }: NodeGroup): string[] {
+    if (!first || others.length > 0 || !strict || avoidsNodes) return []
+    return [interpolate(this.#context.strings.ha.groups.oneNode, { node: first.node })]
   }
 
   #planSavingDraft(group: NodeGroup): Plan {
@@ -285,18 +322,20 @@ export class HaGroups {
 
     const values = { group: group.name, nodes: describeGroupNodes(group, strings) }
     const draftNotice = interpolate(texts.isDraft, values)
-    const fields = describeDraft(toDraft(group), strings)
+    const fields = describeGroupChange(null, toDraft(group), strings)
     // Nothing is sent to Proxmox yet, so `--explain` shows what would be sent for a placeholder guest.
     const exampleChanges = saveAsRule(this.snapshot, { ...group, sids: ['vm:ID'] })
 
     return planAction({
       title: interpolate(texts.save, values),
       fields,
-      warnings: [draftNotice, ...this.#listWarnings(group)],
+      warnings: [draftNotice, ...this.#warnOfOneNode(group)],
       explain: { shell: exampleChanges.map(shellCommand), clicks: listClicks(exampleChanges, strings) },
       async act() {
         await services.drafts.keep(cluster, toDraft(group))
-        return { state: 'ok', title: interpolate(texts.saved, values), text: draftNotice, fields }
+        // The title has the nodes.
+        const settings = fields.slice(1).filter(({ weight }) => weight !== 'detail')
+        return { state: 'ok', title: interpolate(texts.saved, values), text: draftNotice, fields: settings }
       },
     })
   }

@@ -9,14 +9,16 @@ import { joinFirstNames, shortenList } from '../../core/cards/name-list.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, getLanguage, interpolate } from '../../core/language.ts'
-import type { Field } from '../../core/message.ts'
+import { type Field, proposalButton } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Outcome } from '../../core/worker.ts'
-import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
-import { toAffinities } from './affinity.ts'
+import { type HaSnapshot, sidOf, vmidOfSid } from '../guests/ha-state.ts'
+import { receivingNodes } from '../guests/receiving-nodes.ts'
+import { type NodeAffinity, preferredNodes, selectsNode, toAffinities } from './affinity.ts'
 import { isStuck, type Migration } from './applying/pending-migrations.ts'
 import { areEqual, type HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
+import { listDrainHolds } from './drain/drain-holds.ts'
 import { listChangedMembers } from './failover/changed-model.ts'
 import { findStoredName } from './groups.ts'
 import { describeNodeEffect } from './rule-meaning.ts'
@@ -32,6 +34,9 @@ const texts = defineTexts({
     offline: 'is still on {node}, which is offline',
     stopped: 'is stopped on {node}',
     ignored: 'is ignored by HA on {node}',
+    stays: 'Failback is off, so HA does not move {names} to {targets}.',
+    outside: 'The group does not include {nodes}.',
+    migrate: 'Migrate to {node}',
     lines: {
       runs: 'Running on {node}: {names}',
       moved: 'Migrated from {from} to {node}: {names}',
@@ -51,6 +56,9 @@ const texts = defineTexts({
     offline: 'sigue en {node}, que está fuera de línea',
     stopped: 'está sin ejecutar en {node}',
     ignored: 'está en {node}, sin que HA intervenga',
+    stays: 'El failback está desactivado, así que HA no mueve {names} a {targets}.',
+    outside: 'El grupo no incluye {nodes}.',
+    migrate: 'Migrar a {node}',
     lines: {
       runs: 'En ejecución en {node}: {names}',
       moved: 'HA migró de {from} a {node}: {names}',
@@ -83,7 +91,7 @@ export function describeGroupResult(
   { changes, savedDrafts = [] }: { changes: readonly HaChange[]; savedDrafts?: { name: string }[] | undefined },
   moves: readonly Migration[],
   strings: Strings,
-): Pick<Outcome, 'title' | 'summary'> {
+): Pick<Outcome, 'title' | 'summary' | 'actions'> {
   const removesGuest = changes.some(({ what, to }) => what === 'resource' && !to)
   if (removesGuest) return {}
 
@@ -104,21 +112,60 @@ export function describeGroupResult(
   const sids = new Set([...changes.flatMap(listMovedMembers), ...affectedMembers])
   const locations = listLocations(snapshot, sids, moves)
   const fields: Field[] = group ? [{ name: strings.ha.labels.group, value: describeNodeEffect(group, strings) }] : []
-  fields.push(...describeFailback(changes, strings))
+  const stay = group && explainStay(snapshot, group, locations, strings)
+  if (!stay) fields.push(...describeFailback(changes, strings))
+  const summary = stay ? { text: stay.text, fields } : { fields }
+  const details = { summary, actions: stay?.actions ?? [] }
 
   // If exactly one guest is affected, make the title about that guest rather than the group.
   const [firstGuest] = locations
   if (firstGuest && locations.length === 1) {
     const values = { name: firstGuest.name, place: interpolate(localized[firstGuest.kind], { ...firstGuest }) }
     fields.push(...describeGuestSettings(firstGuest.sid, changes, strings))
-    if (group) return { title: interpolate(localized.joined, { ...values, group: group.name }), summary: { fields } }
-    return { title: interpolate(localized.left, values), summary: { fields } }
+    if (group) return { title: interpolate(localized.joined, { ...values, group: group.name }), ...details }
+    return { title: interpolate(localized.left, values), ...details }
   }
   if (!group) return {}
 
   if (locations.length > 0)
     fields.unshift({ name: strings.ha.labels.guests, value: describeLocations(locations, strings) })
-  return { title: interpolate(localized.saved, { group: group.name }), summary: { fields } }
+  return { title: interpolate(localized.saved, { group: group.name }), ...details }
+}
+
+/**
+ * Explains why running guests aren't on a node that their group prefers, if the reason is that their failback is off.
+ * A single guest gets a button that migrates it. `describeDrainEffects` covers failback that a drain has turned off.
+ */
+function explainStay(snapshot: HaSnapshot, group: NodeAffinity, locations: readonly GuestLocation[], strings: Strings) {
+  const affinities = toAffinities(snapshot)
+  const heldIds = listDrainHolds(snapshot).map(({ id }) => id)
+  const nativeGroup = snapshot.groups?.find((candidate) => candidate.group === group.name)
+  const hasFailbackOff = (sid: string): boolean =>
+    nativeGroup?.nofailback ?? snapshot.managed.some((resource) => resource.sid === sid && !resource.failback)
+
+  const staying = locations
+    .filter(({ sid, kind }) => kind === 'runs' && group.sids.includes(sid) && hasFailbackOff(sid))
+    .filter(({ sid }) => !heldIds.includes(sid) && !heldIds.includes(group.name))
+    .map((location) => ({ ...location, targets: preferredNodes(affinities, location.sid, receivingNodes(snapshot)) }))
+    .filter(({ node, targets }) => targets.length > 0 && !targets.includes(node))
+  const [first] = staying
+  if (!first) return undefined
+
+  const language = getLanguage(strings)
+  const localized = texts[language]
+  const names = joinFirstNames(
+    staying.map(({ name }) => name),
+    language,
+  )
+  const sentences = [
+    interpolate(localized.stays, { names, targets: first.targets.join(` ${strings.ha.warnings.or} `) }),
+  ]
+  const outsideNodes = new Set(staying.map(({ node }) => node).filter((node) => !selectsNode(group, node)))
+  if (outsideNodes.size > 0) sentences.unshift(interpolate(localized.outside, { nodes: [...outsideNodes].join(', ') }))
+
+  const node = first.targets[0]!
+  const button = proposalButton(`ha migrate ${vmidOfSid(first.sid)} ${node}`, interpolate(localized.migrate, { node }))
+  return { text: sentences.join(' '), actions: staying.length === 1 ? [button] : [] }
 }
 
 /**

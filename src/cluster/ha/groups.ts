@@ -112,16 +112,11 @@ export function requireGroup(groups: readonly NodeGroup[], typedName: string): N
 }
 
 /**
- * Resolves the `group:` argument or its alias `prefer:` to a group name or `none`. Returns `undefined` if neither is
- * given.
- * @throws UserError `twice`, `ha-no-group`
+ * Resolves the `group:` argument to a group's name or `none`. Returns `undefined` if it isn't given.
+ * @throws UserError `ha-no-group`
  */
-export function readGroupArgument(
-  groups: readonly NodeGroup[],
-  { group, prefer }: { group?: string | undefined; prefer?: string | undefined },
-): string | undefined {
-  if (group === undefined) return prefer && (findGroup(groups, prefer)?.name ?? prefer)
-  if (prefer !== undefined) throw new UserError('twice', { arg: 'group' })
+export function readGroupArgument(groups: readonly NodeGroup[], group: string | undefined): string | undefined {
+  if (group === undefined) return undefined
   return group.toLowerCase() === 'none' ? 'none' : requireGroup(groups, group).name
 }
 

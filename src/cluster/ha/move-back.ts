@@ -102,7 +102,7 @@ const texts = defineTexts({
       avoidingRule: '{name} was migrated to {target}, which its affinity rule avoids, so HA moved it to {node}.',
     },
     keep: 'To keep it on {node}: {commands}',
-    keepGroup: 'To keep it on {node}, disable failback for the whole group: ha group set {group} nofailback:true',
+    keepGroup: 'To keep it on {node}, disable failback for the whole group: ha group set {group} failback:false',
   },
   es: {
     planned: {
@@ -121,6 +121,6 @@ const texts = defineTexts({
       avoidingRule: '{name} se migró a {target}, que su regla de afinidad evita, así que HA lo movió a {node}.',
     },
     keep: 'Para dejarlo en {node}: {commands}',
-    keepGroup: 'Para dejarlo en {node}, desactiva el failback de todo el grupo: ha group set {group} nofailback:true',
+    keepGroup: 'Para dejarlo en {node}, desactiva el failback de todo el grupo: ha group set {group} failback:false',
   },
 })

@@ -5,7 +5,7 @@
  * These new members get the same defaults and checks as with `ha add`, except that a stopped guest stays stopped, since
  * nobody expects saving a group to start it.
  */
-import type { CommandStrings, PlanContext } from '../../core/command.ts'
+import { type CommandStrings, type PlanContext, transientWarning, type Warning } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -67,14 +67,13 @@ export function withNewMembers(
 
 /**
  * Returns the warnings about adding these guests to HA.
- * @throws UserError if one of them couldn't start on another node
+ * @throws UserError if one of them couldn't start on another node, unless `anyway` is set
  */
 export async function checkNewMembers(
   context: Context,
   members: readonly GuestFacts[],
-  group: NodeGroup,
-  changes: readonly HaChange[],
-): Promise<string[]> {
+  { group, changes, anyway }: { group: NodeGroup; changes: readonly HaChange[]; anyway: boolean | undefined },
+): Promise<Warning[]> {
   if (members.length === 0) return []
 
   const { proxmox, signal, snapshot, strings, caller } = context
@@ -83,12 +82,12 @@ export async function checkNewMembers(
     readStartFacts(proxmox, configs, signal),
     readVoters(proxmox, { signal }),
   ])
-  const checkOptions = { snapshot, changes, startFacts, failback: !group.nofailback }
+  const checkOptions = { snapshot, changes, startFacts, failback: !group.nofailback, anyway, savedGroup: group }
   const warningsPerGuest = await requestEach(members, (member) => checkNewGuest(context, member, checkOptions))
 
   const { ha } = strings
   const warnings = [
-    interpolate(ha.groups.addsToHa, { guests: members.map(({ guest }) => guest.name).join(', ') }),
+    transientWarning(interpolate(ha.groups.addsToHa, { guests: members.map(({ guest }) => guest.name).join(', ') })),
     ...nameWarnings(members, warningsPerGuest),
     ...warnOfTooFewNodes(snapshot, voters, caller.language),
   ]

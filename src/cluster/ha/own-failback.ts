@@ -4,14 +4,13 @@
  */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts } from '../../core/language.ts'
-import { formatRankedNodes } from './affinity.ts'
 import type { NodeGroup } from './groups.ts'
 
 export const failbackErrors = defineTexts({
   en: {
     'ha-no-failback': {
       says: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group.',
-      hint: 'ha prefer {group} {nodes} failback:{failback}',
+      hint: 'ha group set {group} failback:{failback}',
     },
   },
   es: {
@@ -26,9 +25,5 @@ const failbackError = createErrorFactory(failbackErrors.en)
  * @throws UserError `ha-no-failback`
  */
 export function refuseOwnFailback(group: NodeGroup | undefined, { failback }: { failback: boolean }): never {
-  throw failbackError('ha-no-failback', {
-    group: group?.name ?? 'GROUP',
-    nodes: group ? formatRankedNodes(group.nodes, ' ') : 'NODES',
-    failback: String(failback),
-  })
+  throw failbackError('ha-no-failback', { group: group?.name ?? 'GROUP', failback: String(failback) })
 }

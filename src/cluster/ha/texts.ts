@@ -133,8 +133,7 @@ export const haEn = {
   // Notes on how `node drain` and failback affect each other.
   drains: {
     label: 'Drain of {node}',
-    holdsGuests: 'It has disabled failback for {names}. To end the drain: node undrain {node}',
-    holdsGroups: 'It has set nofailback for {names}. To end the drain: node undrain {node}',
+    holds: 'It has disabled failback for {names}. To end the drain: node undrain {node}',
     removedLabel: 'Drain of a removed node',
     leftOff: 'It has left failback disabled for {names}. To enable it: {next}',
     cell: '{setting} (drain of {nodes})',
@@ -146,12 +145,11 @@ export const haEn = {
     allExcept: 'all except {nodes}',
     gains: 'gains {names}',
     loses: 'loses {names}',
+    leaves: 'Leaving {group}',
     save: 'Save HA group {group}',
     saving: 'Saving HA group {group}',
     saved: 'HA group {group} saved: {nodes}',
-    isDraft:
-      'Proxmox VE 9 shows it as a node affinity rule once it has a guest; until then only Quorum stores it. To add one: ha add GUEST group:{group}',
-    failsBack: 'When a node with a higher priority comes back online, HA migrates its guests there.',
+    isDraft: 'Proxmox VE 9 shows it once it has a guest. To add one: ha add GUEST group:{group}',
     addsToHa: 'Not managed by HA yet, so this adds to HA: {guests}.',
     oneNode: 'It is restricted to {node}: if that node fails, its guests stay down.',
     delete: 'Delete HA group {group}',
@@ -159,16 +157,15 @@ export const haEn = {
     deleted: 'HA group {group} deleted',
     inUse: 'It is in use by {guests}. They stay in HA, which may then run them on any node.',
   },
+  rules: { delete: 'Delete HA rule {rule}', deleting: 'Deleting HA rule {rule}', deleted: 'HA rule {rule} deleted' },
   reasons: reasonsEn,
   impact: impactEn,
   outlook: outlookEn,
   labels: {
     ha: 'HA',
-    rule: 'Rule',
-    prefers: 'Node affinity rule',
     group: 'Group',
     avoidedNodes: 'Avoided nodes',
-    strict: 'Strict',
+    restricted: 'Restricted',
     together: 'keep together',
     apart: 'keep on different nodes',
     wanted: 'Requested state',
@@ -295,8 +292,7 @@ export const haEs = defineTranslation(haEn, {
   },
   drains: {
     label: 'Vaciado de {node}',
-    holdsGuests: 'Desactivó el failback de {names}. Para terminar el vaciado: node undrain {node}',
-    holdsGroups: 'Activó nofailback en {names}. Para terminar el vaciado: node undrain {node}',
+    holds: 'Desactivó el failback de {names}. Para terminar el vaciado: node undrain {node}',
     removedLabel: 'Vaciado de un nodo quitado',
     leftOff: 'Dejó el failback desactivado para {names}. Para activarlo: {next}',
     cell: '{setting} (vaciado de {nodes})',
@@ -309,12 +305,11 @@ export const haEs = defineTranslation(haEn, {
     allExcept: 'todos menos {nodes}',
     gains: 'gana {names}',
     loses: 'pierde {names}',
+    leaves: 'Salen de {group}',
     save: 'Guardar el grupo de HA {group}',
     saving: 'Guardando el grupo de HA {group}',
     saved: 'Grupo de HA {group} guardado: {nodes}',
-    isDraft:
-      'Proxmox VE 9 lo muestra como regla de afinidad de nodos cuando tiene un guest; hasta entonces solo Quorum lo guarda. Para agregar uno: ha add GUEST group:{group}',
-    failsBack: 'Cuando vuelve a estar en línea un nodo con más prioridad, HA migra allí sus guests.',
+    isDraft: 'Proxmox VE 9 lo muestra cuando tiene un guest. Para agregar uno: ha add GUEST group:{group}',
     addsToHa: 'Aún sin HA, así que esto agrega a HA: {guests}.',
     oneNode: 'Está restringido a {node}: si ese nodo falla, sus guests quedan caídos.',
     delete: 'Eliminar el grupo de HA {group}',
@@ -322,16 +317,19 @@ export const haEs = defineTranslation(haEn, {
     deleted: 'Grupo de HA {group} eliminado',
     inUse: 'Está en uso por {guests}. Siguen en HA, que podrá ejecutarlos en cualquier nodo.',
   },
+  rules: {
+    delete: 'Eliminar la regla de HA {rule}',
+    deleting: 'Eliminando la regla de HA {rule}',
+    deleted: 'Regla de HA {rule} eliminada',
+  },
   reasons: reasonsEs,
   impact: impactEs,
   outlook: outlookEs,
   labels: {
     ha: 'HA',
-    rule: 'Regla',
-    prefers: 'Regla de afinidad de nodos',
     group: 'Grupo',
     avoidedNodes: 'Nodos evitados',
-    strict: 'Estricta',
+    restricted: 'Restringido',
     together: 'mantener juntos',
     apart: 'mantener en nodos distintos',
     wanted: 'Estado solicitado',
@@ -349,18 +347,19 @@ export const haEs = defineTranslation(haEn, {
 
 export const haErrorsEn = {
   'ha-not-under': { says: '{name} is not managed by HA.', hint: 'ha add {guest}' },
+  'ha-nothing-to-remove': { says: '{name} is not managed by HA.', hint: 'ha status' },
   'ha-too-many-guests': {
     says: 'At most {limit} further guests fit into one command.',
     hint: 'Send the others in a second command.',
   },
-  'ha-no-nodes': { says: 'Rule {rule} has no nodes.', hint: 'ha prefer {rule} pve1:3 pve2:2' },
+  'ha-no-nodes': { says: 'Rule {rule} has no nodes.', hint: 'ha group set {rule} pve1:3 pve2:2' },
   'ha-unknown-node': {
     says: 'Rule {rule} names {node}, but the cluster has only: {nodes}.',
-    hint: 'ha prefer {rule} {repair}',
+    hint: 'ha group set {rule} {repair}',
   },
   'ha-group-unknown-node': {
     says: 'Group {rule} names {node}, but the cluster has only: {nodes}.',
-    hint: 'ha prefer {rule} {repair}',
+    hint: 'ha group set {rule} {repair}',
   },
   'ha-avoids-unknown-node': {
     says: 'Rule {rule} avoids {node}, but the cluster has only: {nodes}.',
@@ -380,16 +379,16 @@ export const haErrorsEn = {
   },
   'ha-no-guests': {
     says: 'Rule {rule} would have no guests, which Proxmox VE 9 does not accept.',
-    hint: 'ha add GUEST prefer:{rule}',
+    hint: 'ha add GUEST group:{rule}',
   },
   'ha-not-managed': {
     says: '{sid} is not managed by HA, and groups and rules are only for guests that are.',
     hint: 'ha add {guest}',
   },
-  'ha-needs-two': { says: 'Rule {rule} needs at least two guests.', hint: 'help ha together' },
+  'ha-needs-two': { says: 'Rule {rule} needs at least two guests.', hint: 'help {command}' },
   'ha-two-preferences': {
-    says: '{sid} already has the node affinity rule {other}, and a guest can have only one.',
-    hint: 'ha set {guest} prefer:{rule}   # replaces {other}',
+    says: '{sid} is already in group {other}, and a guest can be in only one.',
+    hint: 'ha set {guest} group:{rule}   # replaces {other}',
   },
   'ha-together-and-apart': {
     says: 'Rule {other} keeps {sids} together, and rule {rule} keeps them apart.',
@@ -400,19 +399,19 @@ export const haErrorsEn = {
     hint: 'ha rules',
   },
   'ha-apart-no-room': {
-    says: 'Rule {rule} cannot be fulfilled. The node affinity rules, strict or not, leave too few separate nodes for {sids}.',
+    says: 'Rule {rule} cannot be fulfilled. The groups, restricted or not, leave too few separate nodes for {sids}.',
     hint: 'ha rules',
   },
   'ha-several-priorities': {
-    says: 'The node affinity rule {other} of {sids} has nodes with different priorities. Proxmox does not combine that with rules that keep guests together or apart.',
+    says: 'The group {other} of {sids} has nodes with different priorities. Proxmox does not combine that with rules that keep guests together or apart.',
     hint: 'ha rules   # give all nodes of {other} the same priority',
   },
   'ha-no-common-node': {
-    says: 'Rule {rule} keeps guests together, but their node affinity rules ({preferences}) have no node in common.',
+    says: 'Rule {rule} keeps guests together, but their groups ({preferences}) have no node in common.',
     hint: 'ha rules',
   },
   'ha-together-two-rules': {
-    says: 'Rule {rule} keeps guests together, so Proxmox does not allow them in different node affinity rules ({preferences}). Put them in the same one.',
+    says: 'Rule {rule} keeps guests together, so Proxmox does not allow them in different groups ({preferences}). Put them in the same one.',
     hint: 'ha rules',
   },
   'ha-error-first': {
@@ -471,7 +470,11 @@ export const haErrorsEn = {
   },
   'ha-some-nodes': {
     says: '{problems}',
-    hint: 'Keep it on the nodes that can run it: `ha group create {group} {restriction}`, then `ha add {guest} group:{group}`. Or add it anyway: `ha add {guest} anyway:true`',
+    hint: 'Keep it on the nodes that can run it: `ha group create {group} {restriction}`, then `ha add {guest} group:{group}`',
+  },
+  'ha-not-restricted': {
+    says: '{problems}',
+    hint: 'Keep the group on its own nodes, which can run it: `{command} restricted:true`',
   },
   'ha-snippet': {
     says: '{name} needs the snippet {storage}, which is not shared: it starts only on a node with its own copy.',
@@ -485,13 +488,13 @@ export const haErrorsEn = {
     says: '{name} uses a device of its node ({key}): it cannot migrate or start on another node.',
     hint: 'vm device remove {guest} {key}   # or use a mapped device that other nodes have too',
   },
-  'ha-bad-nodes': {
-    says: '"{given}" is not a list of nodes with priorities.',
-    hint: 'ha prefer {rule} {order}   # the highest priority is preferred',
-  },
   'ha-bad-name': {
     says: '"{given}" is not a valid name for an HA group or rule: it needs a letter first, then one or more letters, digits, - or _.',
     hint: 'ha rules',
+  },
+  'ha-group-reserved': {
+    says: 'A group cannot be called "none": group:none removes a guest from its group.',
+    hint: 'help ha group create',
   },
   'ha-name-taken': { says: 'Another kind of rule is already called {rule}.', hint: 'ha rules' },
   // Reasons why HA wouldn't carry out a move.
@@ -506,7 +509,7 @@ export const haErrorsEn = {
     hint: 'To use it all the same, name it: node:{node}',
   },
   'ha-is-busy': { says: 'HA is busy with {name} (state: {state}).', hint: 'why {guest}' },
-  'ha-not-allowed': { says: 'Rule {rule} is strict and does not allow {sid} on {node}.', hint: 'ha rules' },
+  'ha-not-allowed': { says: 'Group {rule} is restricted and does not allow {sid} on {node}.', hint: 'ha groups' },
   'ha-is-blocked': {
     says: '{sid} is on {node}, and rule {rule} keeps it apart from {name} or a guest that moves with it.',
     hint: 'ha migrate {sid} NODE   # first',
@@ -521,13 +524,14 @@ export const haErrorsEn = {
   'ha-no-rule': { says: 'There is no rule {rule}.', hint: 'ha rules' },
   'ha-since-nine': {
     says: 'Rules that keep guests together or apart need Proxmox VE 9. This cluster has {version}.',
-    hint: 'ha prefer NAME pve1:2 pve2:1 guests:100,101   # gives them the same preferred node',
+    hint: 'ha group create NAME pve1:2 pve2:1 guests:100,101   # gives them the same preferred node',
   },
 } as const
 
 /** The Spanish errors. A plain string translates only `says`, for errors whose hint is a command in both languages. */
 export const haErrorsEs = defineTranslation(haErrorsEn, {
   'ha-not-under': '{name} no tiene HA.',
+  'ha-nothing-to-remove': '{name} no tiene HA.',
   'ha-too-many-guests': {
     says: 'En un comando caben como máximo {limit} guests adicionales.',
     hint: 'Envía los demás en otro comando.',
@@ -555,22 +559,22 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
   'ha-not-managed': '{sid} no tiene HA, y los grupos y las reglas son solo para guests con HA.',
   'ha-needs-two': 'La regla {rule} necesita al menos dos guests.',
   'ha-two-preferences': {
-    says: '{sid} ya tiene la regla de afinidad de nodos {other}, y un guest solo puede tener una.',
-    hint: 'ha set {guest} prefer:{rule}   # reemplaza {other}',
+    says: '{sid} ya está en el grupo {other}, y un guest solo puede estar en uno.',
+    hint: 'ha set {guest} group:{rule}   # reemplaza {other}',
   },
   'ha-together-and-apart': 'La regla {other} mantiene {sids} juntos, y la regla {rule} los mantiene separados.',
   'ha-apart-too-many':
     'La regla {rule} necesita un nodo distinto para cada uno de sus {count} guests, pero el clúster solo tiene {nodes} nodos.',
   'ha-apart-no-room':
-    'La regla {rule} no se puede cumplir: las reglas de afinidad de nodos, sean estrictas o no, dejan muy pocos nodos distintos para {sids}.',
+    'La regla {rule} no se puede cumplir: los grupos, restringidos o no, dejan muy pocos nodos distintos para {sids}.',
   'ha-several-priorities': {
-    says: 'La regla de afinidad de nodos {other} de {sids} tiene nodos con prioridades distintas. Proxmox no combina eso con reglas que mantienen guests juntos o separados.',
+    says: 'El grupo {other} de {sids} tiene nodos con prioridades distintas. Proxmox no combina eso con reglas que mantienen guests juntos o separados.',
     hint: 'ha rules   # da la misma prioridad a todos los nodos de {other}',
   },
   'ha-no-common-node':
-    'La regla {rule} mantiene guests juntos, pero sus reglas de afinidad de nodos ({preferences}) no tienen ningún nodo en común.',
+    'La regla {rule} mantiene guests juntos, pero sus grupos ({preferences}) no tienen ningún nodo en común.',
   'ha-together-two-rules':
-    'La regla {rule} mantiene guests juntos, así que Proxmox no los admite en reglas de afinidad de nodos distintas ({preferences}). Ponlos en la misma.',
+    'La regla {rule} mantiene guests juntos, así que Proxmox no los admite en grupos distintos ({preferences}). Ponlos en el mismo.',
   'ha-error-first': {
     says: '{name} está en el estado «error» de HA. Hay que desactivar su HA una vez antes de pedir otra cosa.',
     hint: 'ha set {guest} state:disabled   # luego: ha set {guest} state:started',
@@ -617,7 +621,11 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
   },
   'ha-some-nodes': {
     says: '{problems}',
-    hint: 'Limita el guest a los nodos que pueden ejecutarlo: `ha group create {group} {restriction}`, y luego `ha add {guest} group:{group}`. O agregar igual: `ha add {guest} anyway:true`',
+    hint: 'Limita el guest a los nodos que pueden ejecutarlo: `ha group create {group} {restriction}`, y luego `ha add {guest} group:{group}`',
+  },
+  'ha-not-restricted': {
+    says: '{problems}',
+    hint: 'Restringe el grupo a sus nodos, que sí pueden ejecutarlo: `{command} restricted:true`',
   },
   'ha-snippet': {
     says: '{name} necesita el snippet {storage}, que no es compartido: solo se inicia en un nodo con su propia copia.',
@@ -631,12 +639,9 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
     says: '{name} usa un dispositivo de su nodo ({key}): no puede migrar ni iniciarse en otro.',
     hint: 'vm device remove {guest} {key}   # o usa un dispositivo mapeado que también tengan otros nodos',
   },
-  'ha-bad-nodes': {
-    says: '«{given}» no es una lista de nodos con prioridades.',
-    hint: 'ha prefer {rule} {order}   # se prefiere la prioridad más alta',
-  },
   'ha-bad-name':
     '«{given}» no sirve como nombre de un grupo o una regla de HA: primero una letra, luego una o más letras, dígitos, - o _.',
+  'ha-group-reserved': 'Un grupo no puede llamarse «none»: group:none quita un guest de su grupo.',
   'ha-name-taken': 'Ya hay una regla de otro tipo llamada {rule}.',
   'ha-is-disarmed': 'HA está desarmada y no mueve nada.',
   'ha-still-queued': 'El gestor de HA todavía no tomó {name}.',
@@ -649,7 +654,7 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
     hint: 'Para usarlo de todos modos, nómbralo: node:{node}',
   },
   'ha-is-busy': 'HA está ocupada con {name} (estado: {state}).',
-  'ha-not-allowed': 'La regla {rule} es estricta y no permite {sid} en {node}.',
+  'ha-not-allowed': 'El grupo {rule} es restringido y no permite {sid} en {node}.',
   'ha-is-blocked': {
     says: '{sid} está en {node}, y la regla {rule} lo mantiene separado de {name} o de un guest que se mueve con él.',
     hint: 'ha migrate {sid} NODE   # primero',
@@ -662,6 +667,6 @@ export const haErrorsEs = defineTranslation(haErrorsEn, {
   'ha-no-rule': 'No hay ninguna regla {rule}.',
   'ha-since-nine': {
     says: 'Las reglas que mantienen guests juntos o separados necesitan Proxmox VE 9. Este clúster tiene {version}.',
-    hint: 'ha prefer NAME pve1:2 pve2:1 guests:100,101   # les da el mismo nodo preferido',
+    hint: 'ha group create NAME pve1:2 pve2:1 guests:100,101   # les da el mismo nodo preferido',
   },
 })

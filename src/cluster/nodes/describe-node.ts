@@ -1,4 +1,4 @@
-/** Formats a node's state and usage for the `node list`, `node status`, `status` and `why` commands. */
+/** Formats a node's state and usage for node-table.ts and the `node status`, `status` and `why` commands. */
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Answer } from '../../core/command.ts'
 import { hasLeftCluster, hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'

@@ -28,3 +28,20 @@ test('ha add suggests a name for a new group that no draft has', async () => {
   const { error } = await harness.say('ha add 100', 'admin')
   expect(error?.hint).toContain('ha group create guest-100-2 nodes:pve1,pve2 restricted:true')
 })
+
+test('a guest whose storage is on two nodes is offered a restricted group, and not an override', async () => {
+  const harness = await openHaHarness()
+  onTestFinished(() => harness.close())
+  harness.sim.cluster.nodes[0]!.config.storages.get('Storage')!.nodes = ['pve1', 'pve2']
+
+  const { error } = await harness.say('ha add web')
+  expect(error?.commands).toEqual([
+    'ha group create guest-100 nodes:pve1,pve2 restricted:true',
+    'ha add 100 group:guest-100',
+  ])
+
+  const [repaired] = (await harness.say('ha group create shop pve1,pve2 guests:web')).error!.commands!
+  expect(repaired).toMatch(/^ha group create shop .*guests:web restricted:true$/)
+  expect((await harness.say(repaired!)).state).toBe('queued')
+  expect((await harness.say('ha group create all pve1,pve2,pve3 guests:db anyway:true --explain')).state).toBe('info')
+})

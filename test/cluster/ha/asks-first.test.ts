@@ -122,5 +122,5 @@ test('arming HA asks if HA would then stop a guest or restart a container', asyn
 
   site.resource('web')!.state = 'stopped'
   site.group('shop')!.nodes = 'pve2'
-  await expectQuestion(site, 'ha arm', /HA shuts down web\.\n.*HA stops ct:200/)
+  await expectQuestion(site, 'ha arm', /HA shuts down web\.\n.*HA stops dns/)
 })

@@ -34,8 +34,8 @@ describe.each(['8.4', ...inWholeRun('9.2')] as const)('on Proxmox VE %s', (pve) 
     await done(harness, 'node drain pve1')
 
     const groups = await harness.say('ha groups')
-    expect(groups.table?.rows[0]?.[3]).toMatch(/^yes \(drain of pve\d\)$/)
-    expect(visibleText(groups)).toContain('yes (drain of pve1)')
+    expect(groups.table?.rows[0]?.[3]).toMatch(/^no \(drain of pve\d\)$/)
+    expect(visibleText(groups)).toContain('no (drain of pve1)')
     for (const card of [groups, await harness.say('ha status')]) {
       expect(fieldOf(card, 'Drain of pve1')).toMatch(/for (shop|web)\. .*node undrain pve1/)
     }

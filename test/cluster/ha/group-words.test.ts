@@ -10,15 +10,15 @@ async function open(pve: '7.2' | '8.4' | '9.2'): Promise<CommandHarness> {
   return harness
 }
 
-const wordsOfRules = /affinity|strict\b|(?<!no)failback/i
+const wordsOfRules = /affinity|strict\b/i
 
-test('the cards say Group, restricted and nofailback, and have no word of rules', async () => {
+test('the cards say Group, Restricted and Failback, and have no word of rules', async () => {
   const harness = await open('8.4')
   const create = 'ha group create shop nodes:pve1:2,pve2:1 restricted:true'
   expect(visibleText(await harness.say(`${create} --explain`))).toContain('restricted yes; nofailback no')
 
   const created = await done(harness, create)
-  expect(visibleText(created)).toContain('shop: restricted: yes\nshop: nofailback: no')
+  expect(visibleText(created)).toContain('Restricted: yes\nFailback: yes')
 
   const explained = await harness.say('ha add web group:shop --explain')
   expect(visibleText(explained)).toContain('Group shop')
@@ -44,7 +44,7 @@ test('the repair of a group that names a removed node keeps its priorities and i
   const { error } = await harness.say('ha add web group:old')
   expect(error?.code).toBe('ha-unknown-node')
   await done(harness, error!.hint)
-  expect((await harness.say('ha groups')).table?.rows).toEqual([['old', 'pve1:2 pve2:1', 'yes', 'no', 'none']])
+  expect((await harness.say('ha groups')).table?.rows).toEqual([['old', 'pve1:2 pve2:1', 'yes', 'yes', 'none']])
 })
 
 test('a guest that names a group which does not exist can still be changed', async () => {
@@ -77,7 +77,7 @@ test('before Proxmox VE 9, ha add refuses a failback that it cannot set', async 
 
   expect((await harness.say('ha add web group:front failback:false')).error).toMatchObject({
     code: 'ha-no-failback',
-    commands: ['ha prefer front pve1 failback:false'],
+    commands: ['ha group set front failback:false'],
   })
   expect((await harness.say('ha add web failback:false')).error?.code).toBe('ha-no-failback')
   expect((await harness.say('ha add web group:front failback:true')).state).toBe('queued')

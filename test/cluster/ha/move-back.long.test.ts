@@ -47,7 +47,7 @@ const together = { affinity: 'positive', resources: 'vm:100,vm:101' }
 
 describe('the advice to keep a guest on its new node', () => {
   test.each([
-    ['8.4', 'ha group set front nofailback:true'],
+    ['8.4', 'ha group set front failback:false'],
     ['9.2', 'ha set 100 failback:false'],
   ] as const)('is in the plan and on the finished card of %s, and works', async (pve, advice) => {
     const site = await openSite(pve)

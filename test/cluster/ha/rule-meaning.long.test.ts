@@ -21,9 +21,8 @@ describe('a rule that avoids a node', () => {
   test('is shown as such', async () => {
     const { harness } = await openWithRule(avoiding)
     expect((await harness.say('ha rules')).table?.rows).toEqual([
-      ['not3', 'never on pve3', expect.stringMatching(/^\w+ \(vm:100\)$/)],
+      ['not3', 'all except pve3', 'yes', 'yes', expect.stringMatching(/^\w+ \(vm:100\)$/)],
     ])
-    expect((await harness.say('ha groups')).table?.rows[0]?.[1]).toBe('all except pve3')
     expect(visibleText(await harness.say('ha status'))).toContain('not3 (never on pve3)')
     expect(visibleText(await harness.say('ha set db group:not3 --explain'))).toContain(
       '--nodes pve3 --affinity negative',
@@ -31,7 +30,7 @@ describe('a rule that avoids a node', () => {
 
     await done(harness, 'ha group set not3 restricted:false')
     expect((await harness.say('ha rules')).table?.rows).toEqual([
-      ['not3', 'avoids pve3', expect.stringMatching(/^\w+ \(vm:100\)$/)],
+      ['not3', 'all except pve3', 'no', 'yes', expect.stringMatching(/^\w+ \(vm:100\)$/)],
     ])
   })
 
@@ -55,7 +54,7 @@ describe('a rule that avoids a node', () => {
       const { harness, readKeys } = await openWithRule(avoiding)
       await done(harness, line)
       expect(readKeys()).toBeUndefined()
-      expect(visibleText(await harness.say('ha rules'))).toContain('never on pve3')
+      expect(visibleText(await harness.say('ha rules'))).toContain('all except pve3\tyes')
       expect((await harness.say('ha group set not3 nodes:pve2')).error?.code).toBe('ha-avoids-nodes')
       expect((await done(harness, 'ha group set not3 nofailback:true')).title).toContain('all except pve3')
 

@@ -98,7 +98,7 @@ test('two nodes with a QDevice have three votes, while it is connected', async (
   expect(await warnings()).not.toContain('needs three')
   expect(await check()).toMatchObject({ 1: 'pass', 2: expect.stringContaining('2 nodes, 3 votes') })
   expect(await readNodeState(harness.proxmox, 'pve2')).toMatchObject({ votes: 3, expected: 3 })
-  expect((await harness.say('cluster info')).table?.rows.at(-1)).toEqual(['QDevice', '', 'online', '1', ''])
+  expect((await harness.say('cluster info')).table?.rows.at(-1)).toEqual(['QDevice', 'connected', '1', '', '', '', ''])
   qdevice.isConnected = false
   expect(await warnings()).toContain('needs three')
   expect(await check()).toMatchObject({ 1: 'warning' })

@@ -70,8 +70,9 @@ test('a cluster with only link 1 is joined on link 1', async () => {
 test('a cluster with links 0 and 2 is joined on these, and shows their numbers', async () => {
   formClusterWith({ ring0: host('pve1').ip, ring2: '10.9.0.1' })
   await confirmAndRun('cluster join pve2 link2:10.9.0.2')
-  const { table } = await harness.say('cluster info')
-  expect(table?.rows[1]?.at(-1)).toBe(`link0: ${host('pve2').ip}, link2: 10.9.0.2`)
+  expect(fieldOf(await harness.say('cluster info'), 'Links')).toContain(
+    `pve2 (ID 2) link0: ${host('pve2').ip}, link2: 10.9.0.2`,
+  )
 })
 
 test('an export gives no link another number', async () => {

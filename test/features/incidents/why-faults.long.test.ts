@@ -57,7 +57,7 @@ test.each([
   ['locked', 'but no task is running for it', 'vm unlock 201'],
   ['iso', 'ide2 is on storage local,', 'vm cdrom 202 eject drive:ide2'],
   ['disk', 'scsi0 is on storage local-lvm', 'vm disk move 203 scsi0 storage:Storage'],
-  ['pinned', 'The strict rule only allows it only on pve2', 'ha group set only restricted:false'],
+  ['pinned', 'The restricted group only allows it only on pve2', 'ha group set only restricted:false'],
 ])('why %s leads with the fault, and names its repair', async (name, text, repair) => {
   expect(await askWhy(name)).toMatchObject({
     state: 'warning',

@@ -92,12 +92,12 @@ export function describeDrainHolds(snapshot: HaSnapshot, strings: Strings): Fiel
     if (!isClusterMember(snapshot, node)) {
       const firstId = ids[0]!
       const next = snapshot.groups
-        ? `ha group set ${firstId} nofailback:false`
+        ? `ha group set ${firstId} failback:true`
         : `ha set ${vmidOfSid(firstId)} failback:true`
       return { name: texts.removedLabel, value: interpolate(texts.leftOff, { names, next }) }
     }
 
-    const value = interpolate(snapshot.groups ? texts.holdsGroups : texts.holdsGuests, { node, names })
+    const value = interpolate(texts.holds, { node, names })
     return { name: interpolate(texts.label, { node }), value }
   })
 }

@@ -128,7 +128,7 @@ export const reasonsEn = {
   'bridge-missing':
     '{key} uses the bridge {bridge}, which is missing on {node}. Without it, {key} has no link and the guest cannot start. Create the bridge, or choose another: node network {node}',
   unplugged: 'Its network is disconnected ({keys}), so nobody can reach it.',
-  pinned: 'The strict rule {rule} allows it only on {node}: if that node fails, HA does not recover it.',
+  pinned: 'The restricted group {rule} allows it only on {node}: if that node fails, HA does not recover it.',
   'own-act': '{sentence}',
   'last-cancelled': '{user} cancelled its last task: {type} on {node}.',
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
@@ -171,7 +171,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     'Su nodo {node} está fuera de línea y en proceso de aislamiento (fencing). HA la inicia en otro nodo solo cuando es seguro que ya no corre en {node}.',
   'node-offline': 'Su nodo {node} está fuera de línea.',
   'no-target-strict':
-    'Su nodo {node} falló, y la regla {rule} solo permite {nodes} (estricta). Ninguno está disponible.',
+    'Su nodo {node} falló, y la regla {rule} solo permite {nodes} (restringida). Ninguno está disponible.',
   'no-target-apart':
     'Su nodo {node} falló, y la regla {rule} la mantiene separada de {sids}, que están en todos los demás nodos.',
   'no-target': 'Su nodo {node} falló, y HA no encuentra otro nodo para ella.',
@@ -251,7 +251,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'bridge-missing':
     '{key} usa el bridge {bridge}, que falta en {node}. Sin él, {key} no tiene enlace y el guest no puede iniciar. Crea el bridge, o elige otro: node network {node}',
   unplugged: 'Su red está desconectada ({keys}), así que no recibe conexiones.',
-  pinned: 'La regla estricta {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
+  pinned: 'El grupo restringido {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
   'own-act': '{sentence}',
   'last-cancelled': '{user} canceló su última tarea: {type} en {node}.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
@@ -263,7 +263,7 @@ export const groupReasonTexts = defineTexts({
     'no-target-strict':
       'Its node {node} failed, and group {rule} allows only {nodes} (restricted). None of them is available.',
     'failback-off':
-      'Group {rule} prefers {home}, which is online, but has nofailback set. To move it: ha migrate {vmid} {home}',
+      'Group {rule} prefers {home}, which is online, but its failback is off. To move it: ha migrate {vmid} {home}',
     'favourite-away': 'It is on {node} because {away}, which group {rule} prefers, is not available.',
     'on-favourite': 'It is on {node} because group {rule} prefers that node.',
     'runs-as-wanted': 'HA keeps it running. No group prefers a node for it.',
@@ -273,7 +273,7 @@ export const groupReasonTexts = defineTexts({
     'no-target-strict':
       'Su nodo {node} falló, y el grupo {rule} solo permite {nodes} (restringido). Ninguno está disponible.',
     'failback-off':
-      'El grupo {rule} prefiere {home}, que está en línea, pero tiene nofailback activado. Para migrarla: ha migrate {vmid} {home}',
+      'El grupo {rule} prefiere {home}, que está en línea, pero su failback está desactivado. Para migrarla: ha migrate {vmid} {home}',
     'favourite-away': 'Está en {node} porque {away}, que el grupo {rule} prefiere, no está disponible.',
     'on-favourite': 'Está en {node} porque el grupo {rule} prefiere ese nodo.',
     'runs-as-wanted': 'HA la mantiene en ejecución. Ningún grupo prefiere un nodo para ella.',

@@ -162,7 +162,7 @@ export class GroupSite {
     return this.harness.say(line, who)
   }
 
-  /** Returns the rows of `ha groups`: name, nodes, restricted, nofailback and guests. */
+  /** Returns the rows of `ha groups`: name, nodes, restricted, failback and guests. */
   async listGroups(): Promise<string[][]> {
     return (await this.say('ha groups')).table?.rows ?? []
   }

@@ -323,13 +323,13 @@ describe('if Proxmox turns the groups into rules between the plan and the job', 
   test.each([
     [
       'ha group set shop pve1:3,pve3 nofailback:true guests:db',
-      [['ha-group-shop', 'pve1:3 pve3', 'yes', 'yes', 'web (vm:100), db (vm:101)']],
+      [['ha-group-shop', 'pve1:3 pve3', 'yes', 'no', 'web (vm:100), db (vm:101)']],
     ],
     [
       'ha group create calm pve3 nofailback:true guests:db,old',
       [
-        ['calm', 'pve3', 'no', 'yes', 'db (vm:101), old (vm:103)'],
-        ['ha-group-shop', 'pve1:2 pve2:1', 'yes', 'no', 'web (vm:100)'],
+        ['calm', 'pve3', 'no', 'no', 'db (vm:101), old (vm:103)'],
+        ['ha-group-shop', 'pve1:2 pve2:1', 'yes', 'yes', 'web (vm:100)'],
       ],
     ],
   ])('`%s` is written as rules', async (line, groups) => {

@@ -9,8 +9,7 @@ import { fieldOf, warningsOf } from '../../../commands/fixtures/ha-harness.ts'
 import { freezeCluster } from '../../../commands/fixtures/read-each-once.ts'
 import { GroupSite, openSite, versions } from './group-site.ts'
 
-const failsBack = 'When a node with a higher priority comes back online, HA migrates its guests there.'
-const restartsDns = 'Containers do not migrate live: HA stops ct:200, then starts them on another node.'
+const restartsDns = 'Containers do not migrate live: HA stops dns, then starts them on another node.'
 const moves = (guests: string, from: string, to: string, group: string) =>
   `HA migrates ${guests} from ${from} to ${to}, which group ${group} prefers.`
 
@@ -64,7 +63,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
 
   test.each([
     ['ha group create shop pve2:1,PVE1:2 guests:db restricted:true nofailback:false', []],
-    ['ha group create shop pve1:1,pve2:2 guests:web,db restricted:true nofailback:true', ['nodes', 'nofailback']],
+    ['ha group create shop pve1:1,pve2:2 guests:web,db restricted:true nofailback:true', ['nodes', 'failback']],
     ['ha group create shop pve1:2,pve2:1 guests:web,mail restricted:false nofailback:false', ['guests', 'restricted']],
     ['ha group create shop pve1:2 guests:4711 restricted:true nofailback:false', ['nodes', 'guests']],
   ])('in a pasted block, `%s` counts as done unless it differs: %j', async (line, differsIn) => {
@@ -76,18 +75,18 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
   })
 
   test.each([
-    ['ha group set shop pve1:2,pve3:2', [failsBack]],
-    ['ha group set shop pve1:1,pve3:2', [moves('web, db', 'pve1', 'pve3', 'shop'), failsBack]],
-    ['ha group set shop pve2,pve3', [moves('web, db', 'pve1', 'pve2 or pve3', 'shop'), failsBack]],
+    ['ha group set shop pve1:2,pve3:2', []],
+    ['ha group set shop pve1:1,pve3:2', [moves('web, db', 'pve1', 'pve3', 'shop')]],
+    ['ha group set shop pve2,pve3', [moves('web, db', 'pve1', 'pve2 or pve3', 'shop')]],
     ['ha group set shop pve1:1,pve3:2 nofailback:true', []],
     ['ha group set shop pve1:1,pve3:2 restricted:false nofailback:true', []],
     ['ha group set shop pve2:1,pve3:2 nofailback:true', [moves('web, db', 'pve1', 'pve3', 'shop')]],
-    ['ha group set shop pve1 restricted:false', [failsBack]],
+    ['ha group set shop pve1 restricted:false', []],
     ['ha group set names guests:db', []],
     ['ha group set names pve1:1,pve3:2', []],
     [
       'ha group set shop guests:mail,old',
-      [moves('mail', 'pve2', 'pve1', 'shop'), 'Not managed by HA yet, so this adds to HA: mail, old.', failsBack],
+      [moves('mail', 'pve2', 'pve1', 'shop'), 'Not managed by HA yet, so this adds to HA: mail, old.'],
     ],
   ])('`%s` runs without a question, and announces what HA will do', async (line, warnings) => {
     const card = await site.say(line)
@@ -105,7 +104,6 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
 
   test('a group that is restricted to one node says that its guests would stay down', async () => {
     expect(warningsOf(await site.say('ha group set shop pve1 nofailback:true'))).toEqual([
-      'It is restricted to pve1: if that node fails, its guests stay down.',
       expect.stringMatching(/^web and db would each stay down.*To repair it: `ha group set shop nodes:pve1:1,pve2`$/),
     ])
   })
@@ -120,8 +118,8 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
 
   test('the plan shows each setting before and after, and all guests of the group', async () => {
     const card = await site.say('ha group set shop pve1:2,pve3:1 restricted:false guests:dns')
-    expect(fieldOf(card, 'shop: Nodes')).toBe('gains pve3; loses pve2 → pve1:2 pve3:1')
-    expect(fieldOf(card, pve === '8.4' ? 'shop: restricted' : 'shop: Strict')).toBe('yes → no')
+    expect(fieldOf(card, 'Nodes')).toBe('gains pve3; loses pve2 → pve1:2 pve3:1')
+    expect(fieldOf(card, 'Restricted')).toBe('yes → no')
     expect(fieldOf(card, 'Guests')).toBe('dns (ct:200), web (vm:100), db (vm:101)')
   })
 
@@ -333,6 +331,6 @@ describe('with other rules on Proxmox VE 9', () => {
 
     expect((await createPair('pve1')).error?.code).toBe('ha-apart-no-room')
     expect(warningsOf(await createPair('pve1,pve2')).at(-1)).toMatch(/^web and mail would each stay down/)
-    expect(warningsOf(await createPair('pve1,pve2,pve3'))).toEqual([failsBack])
+    expect(warningsOf(await createPair('pve1,pve2,pve3'))).toEqual([])
   })
 })

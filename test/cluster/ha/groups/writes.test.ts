@@ -162,15 +162,15 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     const site = await openSite(pve, { managed: ['web'] })
     await site.run('ha group create shop nodes:pve1:1,pve2:2 nofailback:true')
     await site.run('ha group set shop restricted:true')
-    expect(await site.listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'none']])
+    expect(await site.listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'no', 'none']])
 
     await site.run('ha group set shop guests:web')
-    expect(await site.listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'web (vm:100)']])
+    expect(await site.listGroups()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'no', 'web (vm:100)']])
 
     await site.run('ha group create data pve1 guests:web')
     expect(await site.listGroups()).toEqual([
-      ['data', 'pve1', 'no', 'no', 'web (vm:100)'],
-      ['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'none'],
+      ['data', 'pve1', 'no', 'yes', 'web (vm:100)'],
+      ['shop', 'pve2:2 pve1:1', 'yes', 'no', 'none'],
     ])
 
     await site.run('ha group delete shop')
@@ -215,13 +215,43 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     expect(await summarize('ha group set shop pve3 nofailback:true')).toEqual([
       'Running on pve1: web, db',
       'prefers pve3',
-      'no',
     ])
     expect(await summarize('ha group set shop nofailback:false')).toEqual([
       'Migrated from pve1 to pve3: web, db',
       'prefers pve3',
       'yes',
     ])
+  })
+
+  test('without failback, a new priority says why the guest stays, and its button migrates it', async () => {
+    const site = await openSite(pve, {
+      groups: { shop: { nodes: 'pve1:2,pve2:1', guests: ['web'], nofailback: true } },
+    })
+    const { outcome } = await site.run('ha group set shop pve2:5,pve1:1')
+    expect(outcome?.summary?.text).toBe('Failback is off, so HA does not move web to pve2.')
+
+    await site.run(outcome!.actions![0]!.line!)
+    expect(site.guest('web').node).toBe('pve2')
+    expect((await site.run('ha group set shop pve2:5,pve3')).outcome?.summary?.text).toBeUndefined()
+  })
+
+  test('`ha add` points out that it has started a guest outside its group', async () => {
+    const site = await openSite(pve)
+    await site.run('ha group create calm pve2 failback:false')
+    expect((await site.run('ha add old group:calm')).outcome).toMatchObject({
+      title: 'old is in HA group calm and runs on pve3',
+      summary: { text: 'The group does not include pve3. Failback is off, so HA does not move old to pve2.' },
+    })
+  })
+
+  test('`ha prefer` creates and changes a group, and `ha unrule` deletes it', async () => {
+    const site = await openSite(pve)
+    await site.run('ha prefer shop nodes:pve1:2,pve2:1 guests:web restricted:true failback:false')
+    expect(await site.listGroups()).toEqual([['shop', 'pve1:2 pve2:1', 'yes', 'no', 'web (vm:100)']])
+
+    await site.run('ha prefer shop order:pve1,pve3 strict:false')
+    expect((await site.say('ha rules')).table?.rows).toEqual([['shop', 'pve1 pve3', 'no', 'no', 'web (vm:100)']])
+    expect((await site.run('ha unrule shop')).outcome?.title).toBe('HA group shop deleted')
   })
 
   test('a guest that HA ignores stays where it is, and the result says so', async () => {
@@ -252,7 +282,7 @@ describe('on Proxmox VE 9, where failback is a setting of each guest', () => {
     const card = await site.run('ha group create shop pve2 restricted:true')
 
     expect(card).toMatchObject({ state: 'ok', title: 'HA group shop saved: pve2' })
-    expect(visibleText(card)).toMatch(/until then only Quorum stores it.*It is restricted to pve2/s)
+    expect(visibleText(card)).toMatch(/shows it once it has a guest.*It is restricted to pve2/s)
     expect([site.writes, site.harness.enqueued]).toEqual([[], []])
   })
 
@@ -282,7 +312,19 @@ describe('on Proxmox VE 9, where failback is a setting of each guest', () => {
     await site.harness.drafts.keep('main', { name: 'shop', nodes: [], strict: false, nofailback: false })
 
     await site.run('ha group set shop nofailback:true')
-    expect([site.writes, await site.listGroups()]).toEqual([[], [['shop', 'pve1', 'no', 'yes', 'web (vm:100)']]])
+    expect([site.writes, await site.listGroups()]).toEqual([[], [['shop', 'pve1', 'no', 'no', 'web (vm:100)']]])
+  })
+
+  test('an apart rule is listed with the groups, and its deletion is titled as one', async () => {
+    const site = await openSite('9.2', { ...shop, managed: ['mail', 'old'], apart: ['mail', 'old'] })
+    expect((await site.listGroups())[1]).toEqual([
+      'apart',
+      'keep on different nodes',
+      '',
+      '',
+      'mail (vm:102), old (vm:103)',
+    ])
+    expect((await site.run('ha unrule apart')).outcome?.title).toBe('HA rule apart deleted')
   })
 
   test('a guest stays in its apart rule when it joins a group', async () => {
