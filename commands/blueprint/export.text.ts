@@ -21,11 +21,10 @@ export const text = defineTexts({
       disks: 'VMs without a disk or with several: {names}',
       ha: 'HA resource affinity rules: {names}',
       nodeRule: 'HA node affinity rules that avoid nodes, are disabled or have unknown settings: {names}',
-      strict: 'the setting strict of these HA rules, so the blueprint allows their guests on any node: {names}',
       restricted:
         'the setting restricted of these HA groups, so the blueprint allows their guests on any node: {names}',
       failback: 'the disabled failback of these guests: {names}',
-      nofailback: 'the setting nofailback of these HA groups: {names}',
+      nofailback: 'the disabled failback of these HA groups: {names}',
     },
   },
   es: {
@@ -46,11 +45,10 @@ export const text = defineTexts({
       ha: 'reglas de afinidad de recursos de HA: {names}',
       nodeRule:
         'reglas de afinidad de nodos de HA que evitan nodos, están desactivadas o tienen ajustes desconocidos: {names}',
-      strict: 'el ajuste strict de estas reglas de HA, así que el plano permite sus guests en cualquier nodo: {names}',
       restricted:
         'el ajuste restricted de estos grupos de HA, así que el plano permite sus guests en cualquier nodo: {names}',
       failback: 'el failback desactivado de estos guests: {names}',
-      nofailback: 'el ajuste nofailback de estos grupos de HA: {names}',
+      nofailback: 'el failback desactivado de estos grupos de HA: {names}',
     },
   },
 })

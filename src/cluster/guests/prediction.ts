@@ -150,8 +150,6 @@ interface Prediction {
   /** Set if the target node may not have enough memory. */
   tight?: true
   needsQdevice?: true
-  /** Set if an HA group, as used before Proxmox VE 9, decides the placement instead of a rule. */
-  isByGroup?: true
   failbackRisk?: keyof Strings['ha']['impact']['failbackRisks']
   replica?: keyof Strings['ha']['impact']['replicas']
 }
@@ -188,14 +186,13 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
  * Selects the message that explains a prediction. `haObstacle` says why adding the guest to HA wouldn't help, and
  * `isOwnWithoutHa` means that Quorum itself runs in this unprotected guest.
  */
-function chooseReason({ code, haObstacle, isOwnWithoutHa, isByGroup }: Prediction, strings: Strings): string {
+function chooseReason({ code, haObstacle, isOwnWithoutHa }: Prediction, strings: Strings): string {
   const { predictions, ownGuest, withoutHa } = strings.ha.impact
   const startsAtBoot = code === 'not-ha-boots'
-  const groupPredictions: Partial<Record<typeof code, string>> = isByGroup ? strings.ha.impact.groupPredictions : {}
 
   if (haObstacle === 'only-node') return startsAtBoot ? withoutHa.boots : withoutHa.staysOff
   if (isOwnWithoutHa) return ownGuest
-  if (!haObstacle) return groupPredictions[code] ?? predictions[code]
+  if (!haObstacle) return predictions[code]
   return startsAtBoot ? `${withoutHa[haObstacle]} ${withoutHa.boots}` : withoutHa[haObstacle]
 }
 

@@ -91,8 +91,6 @@ export interface ClusterModel {
   /** Whether the scheduler counts running non-HA guests as load. Defaults to `ignored`. */
   otherGuestLoad?: 'counted' | 'ignored' | 'unknown'
   affinities: Affinities
-  /** Whether the node affinities are HA groups, as they were before Proxmox VE 9. */
-  hasGroups?: boolean
   cpuFeatures?: CpuFeatures | undefined
   guests: readonly ModelGuest[]
   managed: readonly ManagedGuest[]
@@ -166,7 +164,6 @@ export function modelHa(ha: HaSnapshot, convertGuest: (guest: Guest) => ModelGue
     scheduler: 'unknown',
     otherGuestLoad: judgeOtherGuestLoad(ha),
     affinities: toAffinities({ ...ha, rules: effectiveRules }),
-    hasGroups: ha.groups !== undefined,
     guests: ha.guests.filter(({ template }) => !template).map((guest) => convertGuest(guest)),
     managed: ha.managed.map((resource) => ({
       ...modelManagedGuest(resource, entriesBySid.get(resource.sid), ha),

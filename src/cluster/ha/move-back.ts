@@ -61,16 +61,19 @@ function findCause({ groups = [] }: HaSnapshot, { name, avoidsNodes }: NodeAffin
   return avoidsNodes ? 'avoidingRule' : 'rule'
 }
 
+const toEffect = (cause: MoveBack['cause']) => (cause === 'avoidingRule' ? 'avoids' : 'prefers')
+
 /** Builds the warning that is shown before the move. */
 export function warnOfMoveBack(moveBack: MoveBack, language: Language): string {
   const { from: node, targets, cause, rule, when } = moveBack
-  const text = when === 'at-once' ? texts[language].planned[cause] : texts[language].onceStarted[cause]
+  const text =
+    when === 'at-once' ? texts[language].planned[toEffect(cause)] : texts[language].onceStarted[toEffect(cause)]
   return `${interpolate(text, { rule, node, preferred: targets.join(', ') })} ${adviseToKeep(moveBack, language)}`
 }
 
 /** Builds the warning for the job's result, after HA has already moved the guest on to `guest.node`. */
 export function explainMoveBack(moveBack: MoveBack, guest: { name: string; node: string }, language: Language): string {
-  const explanation = interpolate(texts[language].done[moveBack.cause], { ...guest, target: moveBack.from })
+  const explanation = interpolate(texts[language].done[toEffect(moveBack.cause)], { ...guest, target: moveBack.from })
   return `${explanation} ${adviseToKeep(moveBack, language)}`
 }
 
@@ -87,38 +90,32 @@ function adviseToKeep({ from: node, cause, rule, sids }: MoveBack, language: Lan
 const texts = defineTexts({
   en: {
     planned: {
-      group: 'HA group {rule} prefers {preferred}: HA fails it back there at once.',
-      rule: 'Affinity rule {rule} prefers {preferred}: HA fails it back there at once.',
-      avoidingRule: 'Affinity rule {rule} avoids {node}: HA moves it away again at once.',
+      prefers: 'HA group {rule} prefers {preferred}: HA fails it back there at once.',
+      avoids: 'HA group {rule} avoids {node}: HA moves it away again at once.',
     },
     onceStarted: {
-      group: 'HA group {rule} prefers {preferred}: HA fails it back there once it is started.',
-      rule: 'Affinity rule {rule} prefers {preferred}: HA fails it back there once it is started.',
-      avoidingRule: 'Affinity rule {rule} avoids {node}: HA moves it away again once it is started.',
+      prefers: 'HA group {rule} prefers {preferred}: HA fails it back there once it is started.',
+      avoids: 'HA group {rule} avoids {node}: HA moves it away again once it is started.',
     },
     done: {
-      group: '{name} was migrated to {target}, and HA failed it back to {node}, which its HA group prefers.',
-      rule: '{name} was migrated to {target}, and HA failed it back to {node}, which its affinity rule prefers.',
-      avoidingRule: '{name} was migrated to {target}, which its affinity rule avoids, so HA moved it to {node}.',
+      prefers: '{name} was migrated to {target}, and HA failed it back to {node}, which its HA group prefers.',
+      avoids: '{name} was migrated to {target}, which its HA group avoids, so HA moved it to {node}.',
     },
     keep: 'To keep it on {node}: {commands}',
     keepGroup: 'To keep it on {node}, disable failback for the whole group: ha group set {group} failback:false',
   },
   es: {
     planned: {
-      group: 'El grupo de HA {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback).',
-      rule: 'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback).',
-      avoidingRule: 'La regla de afinidad {rule} evita {node}: HA saca el guest de ahí enseguida.',
+      prefers: 'El grupo de HA {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback).',
+      avoids: 'El grupo de HA {rule} evita {node}: HA saca el guest de ahí enseguida.',
     },
     onceStarted: {
-      group: 'El grupo de HA {rule} prefiere {preferred}: HA devuelve el guest ahí cuando se inicie (failback).',
-      rule: 'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí cuando se inicie (failback).',
-      avoidingRule: 'La regla de afinidad {rule} evita {node}: HA saca el guest de ahí cuando se inicie.',
+      prefers: 'El grupo de HA {rule} prefiere {preferred}: HA devuelve el guest ahí cuando se inicie (failback).',
+      avoids: 'El grupo de HA {rule} evita {node}: HA saca el guest de ahí cuando se inicie.',
     },
     done: {
-      group: '{name} se migró a {target} y HA lo devolvió a {node} (failback), el nodo que prefiere su grupo de HA.',
-      rule: '{name} se migró a {target} y HA lo devolvió a {node} (failback), el nodo que prefiere su regla de afinidad.',
-      avoidingRule: '{name} se migró a {target}, que su regla de afinidad evita, así que HA lo movió a {node}.',
+      prefers: '{name} se migró a {target} y HA lo devolvió a {node} (failback), el nodo que prefiere su grupo de HA.',
+      avoids: '{name} se migró a {target}, que su grupo de HA evita, así que HA lo movió a {node}.',
     },
     keep: 'Para dejarlo en {node}: {commands}',
     keepGroup: 'Para dejarlo en {node}, desactiva el failback de todo el grupo: ha group set {group} failback:false',

@@ -34,8 +34,7 @@ export const omittedKinds = [
   'ha',
   // Node affinity rules that are disabled, avoid nodes or have unknown settings.
   'nodeRule',
-  // This and the next three are HA settings that are dropped from an exported rule, group or guest.
-  'strict',
+  // This and the next two are HA settings that are dropped from an exported rule, group or guest.
   'restricted',
   'failback',
   'nofailback',
@@ -151,8 +150,7 @@ function exportHa(ha: HaSnapshot, omitted: Omitted): Blueprint['ha'] {
   const prefer: Blueprint['ha']['prefer'] = {}
   for (const { name, nodes, strict } of preferences) {
     prefer[name] = Object.fromEntries(nodes.map(({ node, priority }) => [node, priority]))
-    // The setting is called `strict` on rules (Proxmox VE 9) and `restricted` on the groups of older versions.
-    if (strict) omitted[ha.rules ? 'strict' : 'restricted'].push(name)
+    if (strict) omitted.restricted.push(name)
   }
 
   for (const { group, nofailback } of ha.groups ?? []) {

@@ -87,7 +87,7 @@ describe('the advice to keep a guest on its new node', () => {
     site.setResource('vm:100', { failback: 0 })
 
     expect(warningsOf(await site.harness.say('ha migrate web pve2 --explain'))).toEqual([
-      'Affinity rule home prefers pve1: HA fails it back there at once. To keep it on pve2: ha set 101 failback:false',
+      'HA group home prefers pve1: HA fails it back there at once. To keep it on pve2: ha set 101 failback:false',
     ])
   })
 
@@ -159,8 +159,8 @@ describe('a rule that avoids pve3', () => {
     expect(warningsOf(await site.harness.say('ha migrate web pve2 --explain'))).toEqual([])
 
     const card = await done(site.harness, 'ha migrate web pve3')
-    expect(warningsOf(card)).toEqual([expect.stringMatching(/^Affinity rule not3 avoids pve3: HA moves it away/)])
-    expect(card.outcome?.warnings).toEqual([expect.stringContaining('which its affinity rule avoids')])
+    expect(warningsOf(card)).toEqual([expect.stringMatching(/^HA group not3 avoids pve3: HA moves it away/)])
+    expect(card.outcome?.warnings).toEqual([expect.stringContaining('which its HA group avoids')])
     expect(site.nodeOf(100)).not.toBe('pve3')
   })
 })

@@ -32,9 +32,7 @@ test.each(['8.4', '9.2'] as const)(
     if (pve === '8.4') await proxmox.createHaGroup({ group: 'solo', nodes: 'pve2', restricted: true })
     if (pve === '8.4') await proxmox.updateHaResource('vm:101', { group: 'solo' })
     const lab = await watch(harness)
-    expect(visibleText(await harness.say('impact pve2'))).toContain(
-      pve === '8.4' ? 'Group solo is restricted' : 'Rule solo allows',
-    )
+    expect(visibleText(await harness.say('impact pve2'))).toContain('Group solo is restricted')
 
     await failNode(lab, 'pve2')
     expect(await readClaims(harness, lab, 'pve2', ['db1', 'cache1'])).toEqual({
@@ -79,7 +77,7 @@ test('two guests that must be apart and prefer the same two nodes cannot fail ov
   cluster.nodes[0]!.config.ha.commands.push('enable-node-maintenance pve3')
   await cluster.clock.advance(120)
   const why = visibleText(await harness.say('why dc2'))
-  expect(why).toMatch(/HA cannot move it away\. Rule big prefers pve2, but rule dcs keeps it apart/)
+  expect(why).toMatch(/HA cannot move it away\. Group big prefers pve2, but rule dcs keeps it apart/)
   expect(why).not.toContain('Nothing to do')
 })
 

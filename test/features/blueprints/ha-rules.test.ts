@@ -31,7 +31,7 @@ test('the export says that it leaves out `restricted` and `nofailback` of a grou
 
   const { omitted, exported } = await site.exportHa()
   expect(exported.prefer).toEqual({ front: { pve1: 2, pve2: 1 } })
-  expect(omitted).toMatch(/restricted .* on any node: front\n.*nofailback .*: front$/)
+  expect(omitted).toMatch(/restricted .* on any node: front\n.*disabled failback .*: front$/)
 })
 
 test('the export says that it leaves out `strict` of a rule and the failback of a guest', async () => {
@@ -39,7 +39,7 @@ test('the export says that it leaves out `strict` of a rule and the failback of 
   site.addRule({ nodes: 'pve1', strict: 1 })
   site.ha.resources.get('vm:100')!.keys.failback = 0
 
-  expect((await site.exportHa()).omitted).toMatch(/strict .* on any node: front\n.*failback .*: vm:100$/)
+  expect((await site.exportHa()).omitted).toMatch(/restricted .* on any node: front\n.*failback .*: vm:100$/)
 })
 
 test.each([

@@ -30,8 +30,9 @@ export async function warnOfArming(context: ReadContext, snapshot: HaSnapshot): 
   if (moves.length === 0) return warnings
 
   const movingSids = new Set(moves.map(({ sid }) => sid))
-  const containers = snapshot.guests.filter((guest) => guest.kind === 'lxc' && movingSids.has(sidOf(guest))).map(sidOf)
-  if (containers.length > 0) warnings.push(interpolate(strings.ha.warnings.restarts, { guests: containers.join(', ') }))
+  const containers = snapshot.guests.filter((guest) => guest.kind === 'lxc' && movingSids.has(sidOf(guest)))
+  const guests = containers.map((guest) => guest.name || sidOf(guest)).join(', ')
+  if (containers.length > 0) warnings.push(interpolate(strings.ha.warnings.restarts, { guests }))
 
   const { facts } = await readAffectedGuests(context, snapshot, movingSids, movingSids)
   return [...warnings, ...checkMigrations(facts, moves, strings).warnings]

@@ -60,8 +60,6 @@ export interface Prediction {
   home?: string
   /** What could make the live migration to `home` fail. */
   failbackRisk?: keyof typeof impactEn.failbackRisks
-  /** Set if `values.rule` is the name of an HA group, as used before Proxmox VE 9. */
-  isByGroup?: true
   /** Set if Quorum itself runs in this guest and HA doesn't manage it. */
   isOwnWithoutHa?: true
   /** For a guest that HA doesn't manage, the reason why `ha add` wouldn't protect it. */

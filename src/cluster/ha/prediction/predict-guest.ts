@@ -25,7 +25,6 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: No
   const values: Prediction['values'] = { node, guest: vmidOfSid(sid), ...result.values }
   // `assumed` means that quorum depends on a QDevice vote that we couldn't confirm.
   if (result.outcome === 'moves' && failure.quorum === 'assumed') result.needsQdevice = true
-  if (model.hasGroups && values.rule !== undefined) result.isByGroup = true
   if (result.to !== undefined) values.to = result.to
   return { sid, name, from: node, ...result, values }
 }

@@ -43,7 +43,7 @@ export const impactEn = {
     'quorum-unknown': 'The expected votes were lowered by hand, so whether HA would still have quorum is unknown.',
     'may-not-start':
       'Depending on its scheduler (crs) and the load, HA may try only {failed}, where its {key} keeps it from starting.',
-    'recovered-preferred': 'HA would recover it on {to}, the next node of rule {rule} (priority {priority}).',
+    'recovered-preferred': 'HA would recover it on {to}, the next node of group {rule} (priority {priority}).',
     'recovered-with': 'HA would recover it on {to}, because rule {rule} keeps it together with others there.',
     'after-failed-start': 'HA would try {first} first, where it could not start, then {to}.',
     migrates: '{node} would migrate it before shutting down.',
@@ -64,10 +64,10 @@ export const impactEn = {
     'ha-unknown': 'The state of the HA manager could not be read or understood.',
     'votes-unread': 'The votes or the QDevice cannot be read, so whether HA would still have quorum is unknown.',
     'not-taken': 'The HA manager has not picked it up yet. See: why {guest}',
-    strict: 'Rule {rule} allows none of the other nodes.',
+    strict: 'Group {rule} is restricted, and allows none of the other nodes.',
     apart: 'Rule {rule} keeps it apart from guests on all other nodes.',
     'apart-on-preferred':
-      'Rule {preference} prefers {nodes}, but rule {rule} keeps it apart from a guest there. HA tries no node with a lower priority.',
+      'Group {preference} prefers {nodes}, but rule {rule} keeps it apart from a guest there. HA tries no node with a lower priority.',
     'only-node': 'HA would start it again when {node} is back.',
     'no-node': 'No other node is online and ready for HA.',
     // What a guest lacks on the target node. `{key}` is its configuration entry, such as `scsi0`, and `{storage}` is
@@ -106,11 +106,6 @@ export const impactEn = {
     elsewhere: 'It has nothing on {storage}.',
     'off-disk': 'It is stopped and could not start, because its {keys} is on {storage}.',
     unread: 'Its configuration cannot be read, so what it has on {storage} is unknown.',
-  },
-  /** Replacements for the predictions above on a cluster that has HA groups instead of rules (before Proxmox VE 9). */
-  groupPredictions: {
-    'recovered-preferred': 'HA would recover it on {to}, the next node of group {rule} (priority {priority}).',
-    strict: 'Group {rule} is restricted, and allows none of the other nodes.',
   },
   failbackRisks: {
     cpu: 'The failback can fail or crash it: its CPU type is host, and {home} lacks features of the CPU of {to}.',
@@ -211,7 +206,7 @@ export const impactEs = defineTranslation(impactEn, {
     'quorum-unknown': 'Los votos esperados se bajaron a mano, así que no se sabe si HA tendría quórum después.',
     'may-not-start':
       'Según su planificador (crs) y la carga, quizás HA solo intente en {failed}, donde su {key} le impide iniciar.',
-    'recovered-preferred': 'HA la recuperaría en {to}, el siguiente nodo de la regla {rule} (prioridad {priority}).',
+    'recovered-preferred': 'HA la recuperaría en {to}, el siguiente nodo del grupo {rule} (prioridad {priority}).',
     'recovered-with': 'HA la recuperaría en {to}, porque la regla {rule} la mantiene junto con otras que están ahí.',
     'after-failed-start': 'HA probaría primero {first}, donde no se podría iniciar, y luego {to}.',
     migrates: '{node} la migraría antes de apagarse.',
@@ -232,10 +227,10 @@ export const impactEs = defineTranslation(impactEn, {
     'ha-unknown': 'No se pudo leer o interpretar el estado del gestor de HA.',
     'votes-unread': 'No se pueden leer los votos o el QDevice, así que no se sabe si HA tendría quórum después.',
     'not-taken': 'El gestor de HA todavía no la tomó. Mira: why {guest}',
-    strict: 'La regla {rule} no permite ninguno de los otros nodos.',
+    strict: 'El grupo {rule} es restringido, y no permite ninguno de los otros nodos.',
     apart: 'La regla {rule} la mantiene separada de guests que están en todos los demás nodos.',
     'apart-on-preferred':
-      'La regla {preference} prefiere {nodes}, pero la regla {rule} la mantiene separada de un guest que está ahí. HA no prueba nodos con menor prioridad.',
+      'El grupo {preference} prefiere {nodes}, pero la regla {rule} la mantiene separada de un guest que está ahí. HA no prueba nodos con menor prioridad.',
     'only-node': 'HA haría el inicio cuando vuelva {node}.',
     'no-node': 'Ningún otro nodo está en línea y listo para HA.',
     'local-disk': 'Su {key} está en {storage}, que solo {node} tiene. HA probaría {to}, donde no se podría iniciar.',
@@ -270,10 +265,6 @@ export const impactEs = defineTranslation(impactEn, {
     elsewhere: 'No tiene nada en {storage}.',
     'off-disk': 'No está en ejecución y no se podría iniciar, porque su {keys} está en {storage}.',
     unread: 'No se puede leer su configuración; lo que tiene en {storage} es desconocido.',
-  },
-  groupPredictions: {
-    'recovered-preferred': 'HA la recuperaría en {to}, el siguiente nodo del grupo {rule} (prioridad {priority}).',
-    strict: 'El grupo {rule} es restringido, y no permite ninguno de los otros nodos.',
   },
   failbackRisks: {
     cpu: 'El failback puede fallar o colgarla: su tipo de CPU es host, y a {home} le faltan funciones de la CPU de {to}.',

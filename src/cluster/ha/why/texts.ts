@@ -44,7 +44,7 @@ export const reasonsEn = {
     'Its node {node} is offline and being fenced. HA starts it on another node only when it is certain that it no longer runs on {node}.',
   'node-offline': 'Its node {node} is offline.',
   'no-target-strict':
-    'Its node {node} failed, and rule {rule} allows only {nodes} (strict). None of them is available.',
+    'Its node {node} failed, and group {rule} allows only {nodes} (restricted). None of them is available.',
   'no-target-apart':
     'Its node {node} failed, and rule {rule} keeps it apart from {sids}, which run on all other nodes.',
   'no-target': 'Its node {node} failed, and HA finds no other node for it.',
@@ -81,14 +81,14 @@ export const reasonsEn = {
   'failback-drained':
     'It is on {node}, and its failback is off while {drained} is drained. To end that: node undrain {drained}',
   'failback-off':
-    'Rule {rule} prefers {home}, which is online, but failback is disabled for it. To move it: ha migrate {vmid} {home}',
-  'favourite-away': 'It is on {node} because {away}, which rule {rule} prefers, is not available.',
+    'Group {rule} prefers {home}, which is online, but its failback is off. To move it: ha migrate {vmid} {home}',
+  'favourite-away': 'It is on {node} because {away}, which group {rule} prefers, is not available.',
   follows: 'It is on {node} because rule {rule} keeps it together with {sids}.',
   'kept-apart': 'Rule {rule} keeps it apart from {sids}, which is on {away}.',
-  'on-favourite': 'It is on {node} because rule {rule} prefers that node.',
+  'on-favourite': 'It is on {node} because group {rule} prefers that node.',
   'disk-lost':
     '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. Proxmox does nothing about it. See: storage show {storage}',
-  'runs-as-wanted': 'HA keeps it running. No rule prefers a node for it.',
+  'runs-as-wanted': 'HA keeps it running. No group prefers a node for it.',
   // Guests that HA doesn't manage.
   'runs-quorum': 'Quorum itself runs in it: if {node} fails, nobody is alerted.',
   'runs-alone': '{node} is the only node, so it runs only while that is on.',
@@ -171,7 +171,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     'Su nodo {node} está fuera de línea y en proceso de aislamiento (fencing). HA la inicia en otro nodo solo cuando es seguro que ya no corre en {node}.',
   'node-offline': 'Su nodo {node} está fuera de línea.',
   'no-target-strict':
-    'Su nodo {node} falló, y la regla {rule} solo permite {nodes} (restringida). Ninguno está disponible.',
+    'Su nodo {node} falló, y el grupo {rule} solo permite {nodes} (restringido). Ninguno está disponible.',
   'no-target-apart':
     'Su nodo {node} falló, y la regla {rule} la mantiene separada de {sids}, que están en todos los demás nodos.',
   'no-target': 'Su nodo {node} falló, y HA no encuentra otro nodo para ella.',
@@ -207,14 +207,14 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'failback-drained':
     'Está en {node}, y su failback está desactivado mientras {drained} esté vaciado. Para terminarlo: node undrain {drained}',
   'failback-off':
-    'La regla {rule} prefiere {home}, que está en línea, pero su failback está desactivado. Para migrarla: ha migrate {vmid} {home}',
-  'favourite-away': 'Está en {node} porque {away}, que la regla {rule} prefiere, no está disponible.',
+    'El grupo {rule} prefiere {home}, que está en línea, pero su failback está desactivado. Para migrarla: ha migrate {vmid} {home}',
+  'favourite-away': 'Está en {node} porque {away}, que el grupo {rule} prefiere, no está disponible.',
   follows: 'Está en {node} porque la regla {rule} la mantiene junto con {sids}.',
   'kept-apart': 'La regla {rule} la mantiene separada de {sids}, que está en {away}.',
-  'on-favourite': 'Está en {node} porque la regla {rule} prefiere ese nodo.',
+  'on-favourite': 'Está en {node} porque el grupo {rule} prefiere ese nodo.',
   'disk-lost':
     '{key} está en el almacenamiento {storage}, al que {node} no llega: los programas adentro esperan su disco. Proxmox no hace nada al respecto. Mira: storage show {storage}',
-  'runs-as-wanted': 'HA la mantiene en ejecución. Ninguna regla prefiere un nodo para ella.',
+  'runs-as-wanted': 'HA la mantiene en ejecución. Ningún grupo prefiere un nodo para ella.',
   'runs-quorum': 'El propio Quorum funciona ahí: si falla {node}, nadie recibe alertas.',
   'runs-alone': '{node} es el único nodo, así que solo funciona mientras ese esté encendido.',
   'runs-unreplicated':
