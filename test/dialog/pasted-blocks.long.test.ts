@@ -182,8 +182,11 @@ describe('a block that has stopped', () => {
     await Promise.all([bot.click('operator', cards[0]!, goOn), bot.click('admin', cards[0]!, goOn)])
     await withWorker(() => untilLine('vm start c1', 'ok'))
 
-    for (const line of rest) expect((await listCardsOfLine(line)).map(({ state }) => state)).toEqual(['refused', 'ok'])
-    expect((await ended(cards[0]!)).actions).toBeUndefined()
+    for (const line of rest)
+      expect((await listCardsOfLine(line)).filter(({ replacedBy }) => !replacedBy).map(({ state }) => state)).toEqual([
+        'ok',
+      ])
+    expect(await ended(cards[0]!)).toEqual({ title: expect.stringMatching(/^\w+ continued the block$/), state: 'info' })
   })
 
   test('after a cancel has one card too, and can stop and continue again', async () => {
@@ -199,7 +202,7 @@ describe('a block that has stopped', () => {
 
     await bot.click('operator', cards[0]!, goOn)
     const again = await bot.card(
-      ({ request, replacedBy, state }) => request?.line === 'vm set db1 cores:6' && state === 'refused' && !replacedBy,
+      ({ title, text }) => title.startsWith('The block stopped') && text?.startsWith('• `vm set db1 cores:6`') === true,
       'the second stop',
     )
     await bot.click('operator', again.id, goOn)

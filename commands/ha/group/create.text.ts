@@ -44,5 +44,6 @@ export const examples: Example[] = [
   { input: 'ha group create web nodes:pve1:2,pve2:1 guests:ha1 failback:false', plans: 'ha-config' },
   { input: 'ha group create databases pve2 pve3 restricted:true', answers: true },
   { input: 'ha group create ha-rule pve1', refuses: 'ha-group-exists' },
+  { input: 'ha group create none pve1', refuses: 'ha-group-reserved' },
   { input: 'ha group create web pve9', refuses: 'unknown-node' },
 ]

@@ -124,8 +124,8 @@ function buildFailbackCell(
 }
 
 /**
- * Returns "yes" or "no" for the failback column. On Proxmox VE 9 each guest has its own setting, so if they differ, this
- * names the guests without failback.
+ * Returns "yes" or "no" for the failback column. On Proxmox VE 9 each guest has its own setting, so if they differ,
+ * this names the guests without failback.
  */
 function describeFailback(snapshot: HaSnapshot, { sids, nofailback }: NodeGroup, { common, ha }: Strings): string {
   if (!snapshot.rules || sids.length === 0) return nofailback ? common.no : common.yes

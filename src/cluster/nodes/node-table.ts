@@ -1,6 +1,6 @@
 /**
- * Reads and builds the table of a cluster's nodes that `quorum`, `cluster info` and `node list` show: each node's state,
- * votes, load and guests, and a row for the QDevice if there is one.
+ * Reads and builds the table of a cluster's nodes that `quorum`, `cluster info` and `node list` show: each node's
+ * state, votes, load and guests, and a row for the QDevice if there is one.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { isWorking } from '../../core/evidence/guest-condition.ts'

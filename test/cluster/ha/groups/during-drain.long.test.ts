@@ -36,7 +36,7 @@ describe.each(versions)('on Proxmox VE %s', (pve) => {
     const readNofailback = async () => (await site.listGroups())[0]?.[3]
     await site.run('node drain pve2')
     await site.run('ha group set shop restricted:true')
-    expect([await readNofailback(), site.guest('mail').node]).toEqual(['yes (drain of pve2)', 'pve1'])
+    expect([await readNofailback(), site.guest('mail').node]).toEqual(['no (drain of pve2)', 'pve1'])
 
     await site.run('node undrain pve2')
     await site.pass(90)
