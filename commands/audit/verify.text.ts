@@ -8,13 +8,13 @@ export const text = defineTexts({
     summary: 'Check that nobody has modified the audit trail',
     act: 'Verify the audit trail',
     aliases: [],
-    args: { head: 'A head hash that was posted earlier. Default: those stored on this machine' },
+    args: { head: 'A head hash from the log or an earlier check. Default: those stored on this machine' },
   },
   es: {
     summary: 'Revisar que nadie haya modificado la auditoría',
     act: 'Verificar la auditoría',
     aliases: ['verificar'],
-    args: { head: 'Un hash publicado antes. Por defecto: los guardados en esta máquina' },
+    args: { head: 'Un hash del log o de una revisión anterior. Por defecto: los guardados en esta máquina' },
   },
 })
 

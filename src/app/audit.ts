@@ -2,16 +2,14 @@
  * Sets up the audit trail, the record of who requested what, for a running process.
  *
  * Each entry's signature covers the previous entry, so modifying an entry breaks the chain. Removing the newest entries
- * wouldn't, so we also save the newest signature (the "head") to a file on each host and post it to the chat channels.
+ * wouldn't, so we also save the newest signature (the "head") to a file on each host and write it to the log.
  *
  * Processes also read the trail to learn which jobs have finished on other hosts. If someone puts such a job back into
  * Redis, it isn't run again.
  */
 import { join } from 'node:path'
 import type { Head } from '../core/audit.ts'
-import { CardStage } from '../core/cards/outbox.ts'
-import { defineTexts, interpolate } from '../core/language.ts'
-import type { Message } from '../core/message.ts'
+import { defineTexts } from '../core/language.ts'
 import type { Access } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
 import { Archive } from '../engine/audit/archive.ts'
@@ -129,35 +127,15 @@ async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
   }))
 }
 
-/**
- * Starts the loops that, at startup and once a day, save the trail's head on this host and copy the trail to files.
- * Each day, one of the processes also posts the head to the chat channels.
- */
-export function startAuditUpkeep({ audit, config, outbox, loops, labTime }: Runtime): void {
+/** Starts the loops that, at startup and once a day, log and save the trail's head, and copy the trail to files. */
+export function startAuditUpkeep({ audit, config, log, loops, labTime }: Runtime): void {
   const save = (at: string, head: Head) => audit.file.add(at, head)
   startSavingHeads({
     head: () => audit.log.head(),
     save,
-    // Only the first process to claim a day posts that day's head.
-    claim: (day) => audit.log.claimOnce(day),
+    log: (head) => log.info({ head }, 'the head of the audit trail, for: quorum audit verify --head'),
     now: Date.now,
     loops,
-    async post(day, head) {
-      for (const { post, language } of config.channels) {
-        const strings = texts[language ?? 'en']
-        const title = interpolate(strings.headTitle, { day })
-        const message: Message = {
-          title,
-          state: 'info',
-          text: interpolate(strings.headText, { head }),
-          fields: [{ name: strings.head, value: head }],
-        }
-
-        for (const target of post) {
-          await outbox.put({ key: `audit-head-${day}-${target}`, target, message, stage: CardStage.final })
-        }
-      }
-    },
   })
 
   // Don't archive in the lab (Quorum on a simulator). Each run has a new trail, which can't be read afterwards.

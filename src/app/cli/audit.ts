@@ -22,7 +22,7 @@ export function configure(command: Command): void {
   command
     .command('verify')
     .description('Check that no entry of the audit trail was changed or removed. Exits with 1 if one was')
-    .option('--head <head...>', 'heads of the trail that were noted elsewhere, such as in the channel')
+    .option('--head <head...>', 'heads of the trail that were noted elsewhere, such as in the log')
     .action(({ head = [] }: { head?: string[] }) => withAudit((audit) => verify(audit, head)))
   const addFilter = (subcommand: Command) =>
     subcommand

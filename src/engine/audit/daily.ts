@@ -3,7 +3,7 @@
  *
  * Each entry's signature covers the previous entry's, so a gap in the trail can be detected. But a trail whose newest
  * entries were deleted still looks intact. To detect that, we save the head (the number and signature of the newest
- * entry) on the host and post it to the chat, where an attacker with access to Redis can't change it.
+ * entry) on the host and write it to the log, where an attacker with access to Redis can't change it.
  */
 
 import type { Head, WriteAudit } from '../../core/audit.ts'
@@ -29,32 +29,25 @@ interface HeadPorts extends Timing {
   head(): Promise<Head>
   /** Saves the head on this host, outside Redis. */
   save(at: string, head: Head): void
-  /** Returns `true` for only one process per day, which is then responsible for posting the head. */
-  claim(day: string): Promise<boolean>
-  post(day: string, head: Head): Promise<void>
+  /** Writes the head to the process's log, which can be collected on another machine. */
+  log(head: Head): void
 }
 
-/**
- * Starts a loop that saves the head of the audit trail at startup and then once a day. The first process to get there
- * on a given day also posts the head to the chat.
- */
+/** Starts a loop that logs and saves the head of the audit trail at startup and then once a day. */
 export function startSavingHeads(ports: HeadPorts): RunningLoop {
   let savedOn: string | undefined
-  return ports.loops.start({ name: 'audit-head', intervalMs: checkIntervalMs }, async ({ fail }) => {
+  return ports.loops.start({ name: 'audit-head', intervalMs: checkIntervalMs }, async () => {
     const at = new Date(ports.now()).toISOString()
     const day = at.slice(0, 10)
     if (savedOn === day) return
     const head = await ports.head()
     // The trail is still empty.
     if (head.startsWith('0.')) return
-    try {
-      ports.save(at, head)
-      savedOn = day
-    } catch (error) {
-      // The disk may be full. Report the error but still post the head. The next check will try to save it again.
-      fail(error)
-    }
-    if (await ports.claim(day)) await ports.post(day, head)
+
+    // Log the head first, because saving throws if the disk is full. The next check then tries again.
+    ports.log(head)
+    ports.save(at, head)
+    savedOn = day
   })
 }
 

@@ -221,7 +221,7 @@ export class AuditLog {
    * Returns `true` for the first process that claims `name`, and `false` for any further claim within `withinSeconds`.
    * Use this for work that only one process should do.
    */
-  async claimOnce(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
+  async claimOnce(name: string, withinSeconds: number): Promise<boolean> {
     return (await this.#options.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
   }
 }

@@ -164,45 +164,44 @@ test('the file of heads is private, has several chains, and survives an incomple
 
 /** The daily work of these processes; `save` gets the head that each saves on its host. */
 function daily(audits: readonly Audit[], save: (head: Head) => void) {
-  const posts: string[] = []
+  const logged: Head[] = []
   const faults: unknown[] = []
   const loops = audits.map(({ log }) =>
     startSavingHeads({
       head: () => log.head(),
       save: (_at, head) => save(head),
-      claim: (day) => log.claimOnce(day),
-      post: async (day, head) => void posts.push(`${day} ${head}`),
+      log: (head) => void logged.push(head),
       now: () => Date.UTC(2026, 0, 2, 3),
       loops: createLoops((error) => faults.push(error)),
     }),
   )
-  return { posts, faults, stop: () => loops.forEach((loop) => void loop.stop()) }
+  return { logged, faults, stop: () => loops.forEach((loop) => void loop.stop()) }
 }
 
-test('each process saves the head at its start, and one process a day posts it', async () => {
+test('each process saves and logs the head at its start', async () => {
   const { audits } = writers(4)
   await audits[0]!.log.append(entry('one'))
   const saved: Head[] = []
-  const { posts, faults, stop } = daily(audits, (head) => void saved.push(head))
-  await until(() => saved.length === 4 && posts.length > 0, 'four heads')
+  const { logged, faults, stop } = daily(audits, (head) => void saved.push(head))
+  await until(() => saved.length === 4, 'four heads')
   for (const { log } of audits) await log.head()
   stop()
   const head = await audits[0]!.log.head()
   expect(saved).toEqual([head, head, head, head])
-  expect(posts).toEqual([`2026-01-02 ${head}`])
+  expect(logged).toEqual(saved)
   expect(faults).toEqual([])
 })
 
-test('with a full disk the head is still posted', async () => {
+test('with a full disk the head is still logged', async () => {
   const { audits } = writers(1)
   await audits[0]!.log.append(entry('one'))
   const full = new Error('ENOSPC: no space left on device')
-  const { posts, faults, stop } = daily(audits, () => {
+  const { logged, faults, stop } = daily(audits, () => {
     throw full
   })
-  await until(() => faults.length > 0 && posts.length > 0, 'the post')
+  await until(() => faults.length > 0, 'the failed save')
   stop()
-  expect(posts).toEqual([`2026-01-02 ${await audits[0]!.log.head()}`])
+  expect(logged).toEqual([await audits[0]!.log.head()])
   expect(faults).toEqual([full])
 })
 

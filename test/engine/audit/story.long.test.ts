@@ -110,11 +110,13 @@ test('only admins can list, export and verify the audit trail in the chat', asyn
   await bot.card(({ error }) => error?.code === 'not-allowed', 'the refusal', 'audit')
 })
 
-test('a process saves the head in a file and posts it; with the file alone, removed entries are found', async () => {
-  const second = await installation.bot(prefix, { channels: [{ post: ['web:heads'], language: 'es' }] })
-  const posted = await second.card(({ fields }) => fields?.[0]?.name === 'Sello', 'the head of the day', 'heads')
-  await second.close()
-  const head = posted.message.fields![0]!.value
+test('a process saves and logs the head, without a message; with the file alone, removed entries are found', async () => {
+  const second = await installation.worker(prefix, { channels: [{ post: ['web:heads'] }] }, [], { LOG_LEVEL: 'info' })
+  const logged = await until(() => second.log.find((line) => line.includes('head of the audit trail')), 'the head')
+  const { head } = JSON.parse(logged) as { head: string }
+  expect((await verify('--head', head)).code).toBe(0)
+  await second.kill9()
+  expect(await bot.messages('heads')).toEqual([])
   const file = join(installation.folder, 'audit-head.log')
   const lines = (await readFile(file, 'utf8')).trim().split('\n')
   expect(lines.at(-1)).toMatch(new RegExp(`^\\d{4}-\\d\\d-\\d\\dT\\S+Z ${prefix} ${head}$`))
