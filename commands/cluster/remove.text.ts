@@ -17,6 +17,9 @@ export const text = defineTexts({
       title: 'Remove {node} from cluster {cluster}',
       seen: 'Seen offline by',
       votes: 'Remaining votes',
+      password: "Needs root's password",
+      enteredPassword: 'The requester enters that of a remaining node, outside the chat. Quorum does not keep it.',
+      storedPassword: 'The root worker uses its own, or asks the requester outside the chat.',
       forGood:
         'This cannot be undone. {node} must be reinstalled before it is started on this network again, else it would disturb the cluster.',
       two: 'Two votes remain: if one node fails, quorum is lost.',
@@ -46,6 +49,9 @@ export const text = defineTexts({
       title: 'Quitar {node} del clúster {cluster}',
       seen: 'Lo ven fuera de línea',
       votes: 'Votos restantes',
+      password: 'Necesita la contraseña de root',
+      enteredPassword: 'Quien lo solicita ingresa la de un nodo restante, fuera del chat. Quorum no la conserva.',
+      storedPassword: 'El worker root usa la suya, o la pide fuera del chat a quien lo solicita.',
       forGood:
         'Esto no se puede deshacer. {node} se debe reinstalar antes de encenderlo otra vez en esta red; si no, perturbaría el clúster.',
       two: 'Quedan dos votos: si falla un nodo, se pierde el quórum.',

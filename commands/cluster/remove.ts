@@ -5,14 +5,19 @@
  * A removed node still has the cluster's configuration and keys, and would disrupt the cluster if it started again. The
  * user therefore has to confirm with `unplugged:yes` that it can't. workers/cluster/cluster-remove.ts repeats the
  * checks, removes the node, and verifies the result on another member.
+ *
+ * Only root may remove a node. If no worker process has the password, the job asks the requester for it.
  */
 
 import { z } from 'zod'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { failbackLine } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
+import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
+import { bestEffort } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { members } from '../../src/core/work/subjects.ts'
@@ -45,6 +50,17 @@ export default defineCommand({
     services.refuseAmbiguousHost?.(witnesses[0], 'member')
     const schedules = (await services.drills.schedules(proxmox.cluster)).filter(({ order }) => order.node === node)
 
+    // Refuse now if the login is bound to fail, so that nobody approves in vain.
+    const secondFactorRequest = proxmox.hasSecondFactor('root@pam', { signal })
+    if (await bestEffort(secondFactorRequest, 'with one, the login fails instead')) {
+      throw new UserError('second-factor-in-job', { place: witnesses[0], shellLines: `\`pvecm delnode ${node}\`` })
+    }
+    const hasRootWorker = await services.hasRootWorker(proxmox.cluster)
+    if (hasRootWorker) await requireRootAccess(services, proxmox.cluster, [witnesses[0]], signal)
+
+    const payload: z.input<typeof clusterRemove.payload> = { node, replication }
+    if (!hasRootWorker) payload.asksForPassword = true
+
     const warnings = [translate('forGood', { node })]
     if (replicationJobs.length > 0) warnings.push(translate('replication', { jobs: replicationJobs.join(', ') }))
     // If the node was drained, removing it re-enables HA failback, except where another drained node needs it off.
@@ -54,12 +70,13 @@ export default defineCommand({
     if (votes === 2) warnings.push(translate('two'))
     if (storages.length > 0) warnings.push(translate('storages', { node, storages: storages.join(', ') }))
 
-    return planJob(clusterRemove.job({ node, replication }), {
+    return planJob(clusterRemove.job(payload), {
       title: translate('title', { node, cluster }),
       node: witnesses[0],
       fields: [
         { name: translate('seen'), value: witnesses.join(', ') },
         { name: translate('votes'), value: String(votes) },
+        { name: translate('password'), value: translate(hasRootWorker ? 'storedPassword' : 'enteredPassword') },
       ],
       warnings,
       explain: {

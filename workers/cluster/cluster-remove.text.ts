@@ -1,4 +1,5 @@
 /** The texts of the `cluster-remove` worker. */
+import { rootLoginErrorsEn, rootLoginErrorsEs } from '../../src/cluster/hosts/root-login-texts.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
 export const text = defineTexts({
@@ -19,6 +20,11 @@ export const text = defineTexts({
       left: '{node} is still a member',
     },
     errors: {
+      // The shared text suggests `job retry`, which can't repeat a job that needed an approval.
+      'entered-root-password': {
+        says: rootLoginErrorsEn['entered-root-password'].says,
+        hint: 'cluster remove {host} unplugged:yes',
+      },
       'still-listed': {
         says: 'Proxmox accepted the request, but {by} still lists {node} after {seconds} s.',
         hint: 'cluster info',
@@ -42,6 +48,7 @@ export const text = defineTexts({
       left: '{node} todavía es miembro',
     },
     errors: {
+      'entered-root-password': rootLoginErrorsEs['entered-root-password'].says,
       'still-listed': 'Proxmox aceptó la solicitud, pero {by} todavía muestra a {node} después de {seconds} s.',
     },
   },

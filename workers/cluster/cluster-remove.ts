@@ -6,12 +6,14 @@
  * Only root@pam may remove a node, and Proxmox starts no task that we could wait for. So the job logs in as root on one
  * of the remaining members, and then waits until another member no longer lists the node.
  *
+ * A job with `asksForPassword` runs in any worker process, and has no access to configured passwords.
+ *
  * After a crash, the job logs in again (asking for the password if it isn't configured). It only deletes what the
  * cluster still lists.
  */
 
 import { z } from 'zod'
-import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
+import { createLoginsByEnteredPassword, logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { isMarkedByDrain, releaseFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
@@ -22,18 +24,25 @@ import { text } from './cluster-remove.text.ts'
 /** How long to wait for the node to disappear from the member list. */
 const goneTimeoutMs = 30_000
 
-const RemovePayload = z.object({ node: z.string(), replication: z.literal('delete').optional() })
+const RemovePayload = z.object({
+  node: z.string(),
+  replication: z.literal('delete').optional(),
+  /** Set if the requester enters root's password (outside the chat) instead of using a configured one. */
+  asksForPassword: z.literal(true).optional(),
+})
 
 type Context = RunContext<z.output<typeof RemovePayload>, typeof text.en>
 
 export default defineWorker({
   payload: RemovePayload,
   permissions: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
+  needsRoot: ({ asksForPassword }) => !asksForPassword,
+  needsPerson: ({ asksForPassword }) => asksForPassword === true,
   locks: () => ['cluster', 'ha'],
   text,
   steps: ['look', 'password', 'replication', 'failback', 'remove', 'check'],
   async run(context) {
-    const { payload, proxmox, root, job, step, translate, expectChanges } = context
+    const { payload, proxmox, job, step, strings, translate, expectChanges } = context
     const { node, replication } = payload
     // `witnesses` are two members that report the node as offline. `failbacks` is missing if an earlier release stored
     // this step.
@@ -47,7 +56,8 @@ export default defineWorker({
     // One member removes the node, and another one confirms the result.
     const [actingNode, confirmingNode] = witnesses
     const login = { host: actingNode, cluster: job.cluster }
-    const password = await readRootPassword(context, 'password', login)
+    const root = payload.asksForPassword ? createLoginsByEnteredPassword(proxmox) : context.root
+    const password = await readRootPassword({ root, strings, step }, 'password', login)
     const rootClient = await logInAsRoot(root, login, password, { host: node })
 
     try {

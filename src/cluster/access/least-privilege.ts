@@ -130,7 +130,7 @@ One is the restore of a guest with bind mounts, \`lxc.*\` settings, or USB or PC
 
 ${rootCalls.join('\n')}
 
-\`cluster create\` and a join by address also work without \`--root\`: they [ask for the password](../guide/cluster.md#enter-roots-password).
+\`cluster create\`, \`cluster remove\` and a join by address also work without \`--root\`: they [ask for the password](../guide/cluster.md#enter-roots-password).
 `
 }
 
