@@ -25,11 +25,11 @@ export const text = defineTexts({
       there: '{host} is already a member of {cluster}',
       member: 'Joins through',
       fingerprint: 'Fingerprint of {member}',
-      hostFingerprint: 'Fingerprint of {host} before the join',
+      hostFingerprint: 'Its fingerprint',
       endpoint: 'Address of the host',
       nodes: 'Nodes',
       links: 'Links',
-      grows: 'The cluster will have {count} nodes. If {host} fails its checks, nothing changes.',
+      grows: 'The cluster will have {count} nodes. If a check fails, nothing changes.',
       mayLose: 'Users, tokens and storages that only {host} has will be lost.',
       inNetwork: 'its address in the network of {range}',
       loses:
@@ -40,12 +40,12 @@ export const text = defineTexts({
         'Proxmox requires that you remove the QDevice before a node joins. On a node: `pvecm qdevice remove`. Set it up again only for an even number of nodes.',
       routed:
         '{link}: {address} is not in the network {range}. Without a route between them, {host} stays half joined and must be repaired in a shell.',
-      readOnly: 'The cluster is read-only for some seconds while {host} joins.',
+      readOnly: 'The cluster is read-only for a few seconds.',
       clickInfo: 'On {member}: Datacenter → Cluster → "Join Information" → "Copy Information"',
       clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
-      compare: 'Compare the fingerprint of {host} before you agree. On its console: `pvenode cert info`',
+      compare: 'First compare the fingerprint on its console: `pvenode cert info`',
       receives:
-        "{host} receives root's password of one member, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
+        "It receives root's password, and so controls the cluster. The requester enters passwords outside the chat.",
     },
     errors: {
       'fingerprint-of-listed-host': {
@@ -75,11 +75,11 @@ export const text = defineTexts({
       there: '{host} ya es miembro de {cluster}',
       member: 'Se une a través de',
       fingerprint: 'Huella digital de {member}',
-      hostFingerprint: 'Huella digital de {host} antes de unirse',
+      hostFingerprint: 'Su huella digital',
       endpoint: 'Dirección del equipo',
       nodes: 'Nodos',
       links: 'Enlaces',
-      grows: 'El clúster tendrá {count} nodos. Si {host} no pasa las revisiones, nada cambia.',
+      grows: 'El clúster tendrá {count} nodos. Si falla una revisión, nada cambia.',
       mayLose: 'Se perderán los usuarios, tokens y almacenamientos que solo tiene {host}.',
       inNetwork: 'su dirección en la red de {range}',
       loses:
@@ -90,12 +90,12 @@ export const text = defineTexts({
         'Proxmox exige que quites el QDevice antes de unir un nodo. En un nodo: `pvecm qdevice remove`. Configúralo de nuevo solo con un número par de nodos.',
       routed:
         '{link}: {address} no está en la red {range}. Sin una ruta entre ambas, {host} queda unido a medias y hay que repararlo en una shell.',
-      readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
+      readOnly: 'El clúster queda en solo lectura unos segundos.',
       clickInfo: 'En {member}: Datacenter → Cluster → «Join Information» → «Copy Information»',
       clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
-      compare: 'Compara la huella digital de {host} antes de aceptar. En su consola: `pvenode cert info`',
+      compare: 'Compara antes la huella digital en su consola: `pvenode cert info`',
       receives:
-        '{host} recibe la contraseña de root de un miembro, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
+        'Recibe la contraseña de root, y con ella el control del clúster. Las contraseñas se ingresan fuera del chat.',
     },
     errors: {
       'fingerprint-of-listed-host':

@@ -234,8 +234,8 @@ function buildJoinPlan(context: Context, job: JobRequest, join: Join): Plan {
     name: translate('fingerprint', { member: member.name }),
     value: member.fingerprint,
   })
-  const linksField = { name: translate('links'), value: describeAddresses(context, join) }
-  const nodesField = { name: translate('nodes'), value: `${target.members.length} → ${newNodeCount}` }
+  const linksField = asDetail({ name: translate('links'), value: describeAddresses(context, join) })
+  const nodesField = asDetail({ name: translate('nodes'), value: `${target.members.length} → ${newNodeCount}` })
   const checksFirstWarning = translate('looks', { host })
 
   const fields: Field[] = []
@@ -245,8 +245,8 @@ function buildJoinPlan(context: Context, job: JobRequest, join: Join): Plan {
     warnings.push(checksFirstWarning)
   } else {
     // Omit the existing member's fingerprint, so that the user can't compare the wrong one.
-    fields.push({ name: translate('hostFingerprint', { host }), value: identity.fingerprint }, memberField)
-    warnings.push(translate('compare', { host }), translate('receives', { host }))
+    fields.push({ name: translate('hostFingerprint'), value: identity.fingerprint }, memberField)
+    warnings.push(translate('compare'), translate('receives'))
   }
   fields.push(linksField, nodesField)
   warnings.push(...listJoinWarnings(context, join))
@@ -263,13 +263,14 @@ function buildJoinPlan(context: Context, job: JobRequest, join: Join): Plan {
     state: { cluster: target.name },
   })
 
-  const sentences = [translate('grows', { host, count: newNodeCount })]
+  const sentences = [translate('grows', { count: newNodeCount })]
   if (args.lose) sentences.unshift(translate('mayLose', { host }))
-  return withSummary(plan, {
-    sentences,
-    replacedFields: [memberField, fingerprintField, nodesField],
-    replacedWarnings: [checksFirstWarning],
-  })
+  const replacedFields = [memberField, fingerprintField, nodesField]
+  // If no address is known yet, there is nothing about the links for the user to check.
+  if (join.addresses.every((address) => address === undefined)) replacedFields.push(linksField)
+  // Both of these warnings are about checks that stop the job before it changes anything.
+  const replacedWarnings = [checksFirstWarning, translate('loses', { host })]
+  return withSummary(plan, { sentences, replacedFields, replacedWarnings })
 }
 
 /** Describes the existing member that the host logs in to. What Proxmox didn't tell us is left blank. */
@@ -302,7 +303,7 @@ function listJoinWarnings(context: Context, { host, target, hasQdevice }: Join):
   const warnings: string[] = routedLinks.map((link) => translate('routed', { ...link, host }))
   if (!args.lose) warnings.push(translate('loses', { host }))
   // A single-node cluster has no quorum between the moment corosync starts expecting a second vote and its arrival.
-  if (target.members.length === 1) warnings.push(translate('readOnly', { host }))
+  if (target.members.length === 1) warnings.push(translate('readOnly'))
   // The Proxmox manual says that a QDevice must be removed before a join, but the API doesn't check for it.
   if (hasQdevice) warnings.push(translate('qdevice'))
   return warnings

@@ -11,6 +11,7 @@
  * derived from the order, so it is still only queued once.
  */
 
+import type { Summarized } from '../core/cards/plan-summary.ts'
 import { type Answer, approvalClasses, type ChangePlan, type JobPlan } from '../core/command.ts'
 import { type Order, type OrderedJob, withoutOtherNodes } from '../core/order.ts'
 import { takesLocalFile } from '../core/values/args.ts'
@@ -125,15 +126,24 @@ async function describeMissedPrecautions(job: OrderedJob, services: DispatchServ
   return describeSetbacks(missed, job)
 }
 
+/**
+ * Removes the warnings from a long plan (one with a summary) that the user has confirmed, and the details that the
+ * summary replaces. On a phone they would push the job's progress off the screen.
+ */
+function withoutSummarizedParts(plan: Summarized<JobPlan>): JobPlan {
+  const { summary } = plan
+  if (!summary) return plan
+
+  const fields = plan.fields.filter((field) => field.weight !== 'detail' || !summary.replacedFields.includes(field))
+  return { ...plan, fields, warnings: [] }
+}
+
 /** Returns the job's fields for the new plan, keeping the card field that says who confirmed or approved. */
 function applyPlan(job: OrderedJob, plan: JobPlan, services: DispatchServices): PlannedJob {
   const strings = services.strings[job.language]
   const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
 
-  // Omit the warnings of a long plan (one with a summary) if the user already saw them when confirming. On a phone they
-  // would push the job's progress off the screen.
-  const hasSeenWarnings = job.isConfirmed === true && 'summary' in plan
-  const fields = planFields(plan, strings).filter(({ name }) => !hasSeenWarnings || name !== strings.common.warning)
+  const fields = planFields(job.isConfirmed ? withoutSummarizedParts(plan) : plan, strings)
   return {
     payload: plan.job.payload,
     title: plan.running ?? plan.title,

@@ -76,14 +76,15 @@ test('a host joins by its address, after an approval and two passwords that the 
   expect(visibleText(plan)).toContain(node('pve2').certificate.fingerprint)
   await press('second', 'approve', 'new')
   await enterPassword(address, passwordOf('pve2'), 'new')
+  const { message: running } = await chat.card((_, card) => card.id === id, 'its progress', 'new')
   await enterPassword('pve1', passwordOf('pve1'), 'new')
   const end = await waitForEnd(id, 'new')
 
+  expect(running.fields?.map(({ name }) => name)).toEqual(['Its fingerprint', 'Decision'])
   expect(end.title).toBe('pve2 joined cluster office; pve1 confirms its vote')
   expect(visibleText(end)).toContain('The cluster has two nodes')
-  expect(end.fields?.find(({ name }) => name === 'Fingerprint of pve2')?.value).toBe(
-    node('pve2').certificate.fingerprint,
-  )
+  expect(end.fields?.map(({ name }) => name)).toEqual(['Warning', 'Decision'])
+  for (const card of [plan, running, end]) expect(visibleText(card).split(/\s+/).length).toBeLessThanOrEqual(80)
   expect(node('pve1').config.corosync?.nodes).toEqual([
     { name: 'pve1', nodeid: 1, votes: 1, ring0: node('pve1').ip },
     { name: 'pve2', nodeid: 2, votes: 1, ring0: node('pve2').ip },

@@ -111,11 +111,13 @@ async function reportResult(context: Context, result: JoinResult): Promise<Outco
 
   const fingerprint = { name: context.translate('fingerprint', { node: host }), value: api.fingerprint ?? '' }
   await context.addCardFields([fingerprint])
+  // Users only need the fingerprint if a warning asks them to pin or to compare it.
+  const needsFingerprint = !api.shown || context.root.isPinned({ host, cluster: context.job.cluster })
 
   return {
     values: { host, cluster: membership.cluster, by: membership.by },
     warnings: await listWarnings(context, result),
-    summary: { fields: [asDetail(fingerprint)] },
+    summary: { fields: needsFingerprint ? [asDetail(fingerprint)] : [] },
   }
 }
 

@@ -266,12 +266,6 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
   expect([joins('pve2').length, joins('pve3').length]).toEqual([1, 1])
   expect(second!.starttime).toBeGreaterThanOrEqual(first!.endtime!)
   expect(isQuorate(installation.sim.cluster, host('pve1'))).toBe(true)
-  for (const [i, name] of ['pve2', 'pve3'].entries()) {
-    const { fingerprint } = host(name).certificate
-    expect(ends[i]!.fields?.filter((field) => field.name.startsWith('Fingerprint'))).toMatchObject([
-      { name: `Fingerprint of ${name}`, value: fingerprint },
-    ])
-  }
   expect(visibleText(ends[1]!)).toContain('Restarting pveproxy on pve3 created it')
   // Nobody was alerted, neither by the new cluster nor by the joins.
   const alerts = (await chat.messages('ops')).filter(({ message }) => message.event ?? message.incident)

@@ -142,8 +142,7 @@ describe('a join', () => {
     expect(site.entryOf('pve3')).toEqual({ name: 'pve3', nodeid: 3, votes: 1, ring0: '172.16.1.105' })
     expect(end).toMatchObject({ values: { host: 'pve3', cluster: 'office', by: 'pve1' }, warnings: [] })
     expect(end.cardFields).toEqual([
-      { name: 'Links', value: 'link0: 172.16.1.105' },
-      { name: 'Fingerprint of pve1', value: memberFingerprint },
+      { name: 'Links', value: 'link0: 172.16.1.105', weight: 'detail' },
       { name: 'Fingerprint of pve3', value: site.node('pve3').certificate.fingerprint },
     ])
     expect(site.node('pve3').tasks.map(({ type, exitstatus }) => `${type} ${exitstatus}`)).toEqual(['clusterjoin OK'])
@@ -177,8 +176,9 @@ describe('a join', () => {
     site.clusterEntry.endpoints = site.sim.endpoints
     site.clusterEntry.tls = { fingerprints: site.sim.fingerprints }
 
-    const { warnings } = await site.join('cluster join pve3')
+    const { warnings, summary } = await site.join('cluster join pve3')
 
+    expect(summary?.fields).toMatchObject([{ value: site.node('pve3').certificate.fingerprint }])
     expect(warnings).toEqual([
       'The cluster has two nodes: if one fails, quorum is lost.',
       expect.stringMatching(/^Add the new fingerprint of pve3, reported by pve1,/),

@@ -16,7 +16,7 @@ describe('the plan', () => {
     const card = await site.plan('cluster join PVE3 --explain')
 
     expect(question).toMatchObject({ state: 'waiting', title: expect.stringContaining('Join pve3 to cluster office') })
-    expect(question.text).toMatch(/^The cluster will have 3 nodes\. If pve3 fails its checks/)
+    expect(question.text).toMatch(/^The cluster will have 3 nodes\. If a check fails/)
     expect(fieldOf(card, 'Address of the host')).toBe(site.sim.endpoints[2])
     expect(fieldOf(card, 'Joins through')).toBe('pve1 (172.16.1.103)')
     expect(fieldOf(card, 'Fingerprint of pve1')).toBe(site.node('pve1').certificate.fingerprint)
@@ -55,7 +55,7 @@ describe('the plan', () => {
 
     const { text } = await site.plan('cluster join pve3')
 
-    expect(text).toContain('The cluster is read-only for some seconds while pve3 joins.')
+    expect(text).toContain('The cluster is read-only for a few seconds.')
   })
 
   test('warns that the QDevice must be removed first, by name and by address', async () => {

@@ -11,6 +11,7 @@
  * before starting one.
  */
 
+import { asDetail } from '../../../core/cards/marks.ts'
 import { UserError } from '../../../core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../../core/expected.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -33,7 +34,6 @@ export type JoinContext = RunContext<
     done: string
     steps: Record<'cluster' | 'host' | 'password' | 'join' | 'vote' | 'complete' | 'repair' | 'repaired', string>
     strings: {
-      fingerprint: Template<'node'>
       links: Template<never>
       otherVersion: Template<'host' | 'its' | 'theirs'>
       otherClock: Template<'host' | 'seconds'>
@@ -156,11 +156,8 @@ export class JoinStarter implements AsyncDisposable {
     const { host, member } = this.#names
 
     const password = await readRootPassword(this.#context, 'password', { host: member, cluster: job.cluster })
-    const { node, hostname, fingerprint } = await step.run('password', () => this.#readMember(password))
-    await addCardFields([
-      { name: translate('links'), value: describeLinks(links) },
-      { name: translate('fingerprint', { node }), value: fingerprint },
-    ])
+    const { hostname, fingerprint } = await step.run('password', () => this.#readMember(password))
+    await addCardFields([asDetail({ name: translate('links'), value: describeLinks(links) })])
 
     const client = await this.#logInUnlessJoining()
     if (!client) return undefined
@@ -177,10 +174,10 @@ export class JoinStarter implements AsyncDisposable {
   }
 
   /**
-   * Returns the name, address and certificate fingerprint of the member that the host will connect to. Logging in to
+   * Returns the address and certificate fingerprint of the member that the host will connect to. Logging in to
    * the member also tests its password before the host relies on it.
    */
-  async #readMember(password: Secret): Promise<{ node: string; hostname: string; fingerprint: string }> {
+  async #readMember(password: Secret): Promise<{ hostname: string; fingerprint: string }> {
     const { root, job } = this.#context
     const client = await logInAsRoot(root, { host: this.#names.member, cluster: job.cluster }, password, this.#names)
 
@@ -193,7 +190,7 @@ export class JoinStarter implements AsyncDisposable {
       const hostname = member?.address ?? member?.links[0]
       if (!member?.fingerprint || hostname === undefined) throw new UserError('no-own-cluster', { node })
 
-      return { node, hostname, fingerprint: member.fingerprint }
+      return { hostname, fingerprint: member.fingerprint }
     } finally {
       await client.close()
     }
