@@ -64,6 +64,8 @@ test('a VM from an ISO image runs with every setting that was typed', async () =
   })
   expect([...config().access.pools.get('web')!.vmids]).toEqual([210])
   expect(card.title).toBe('VM 210 (web1) created on pve3')
+  expect(card.text).toBe('3 cores · 5 GiB memory · 7 GiB on Storage · debian-12.iso')
+  expect(card.fields?.map(({ name }) => name)).toEqual(['State', 'After the installation', 'Expires'])
   expect(fieldOf(card, 'After the installation')).toBe('`/pve vm cdrom 210 eject`')
   expect(card.actions?.map(({ line }) => line)).toEqual(expect.arrayContaining(['vm screen 210', 'vm show 210']))
 })
@@ -109,6 +111,7 @@ test("a VM from a template runs with every setting that was typed, and with the 
   expect(named('golden')[0]!.keys).toEqual(templateBefore)
   expect([...config().access.pools.get('apps')!.vmids]).toEqual([220])
   expect(card.title).toBe('VM 220 (app1) created on pve2')
+  expect(card.text).toBe('5 cores · 3 GiB memory · 9 GiB on Storage')
   expect(fieldOf(card, 'Log in')).toBe('`ssh ana@10.7.0.9`')
 })
 

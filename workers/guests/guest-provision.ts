@@ -3,7 +3,7 @@
  * image or a container made from a template.
  *
  * The job downloads the image if the node doesn't have it, creates the guest and grows a VM's disk. If requested, it
- * then starts the guest and waits for its IP address.
+ * then starts the guest and, if the guest can report one, waits for its IP address.
  *
  * After a crash, the job keeps its VMID and finds its tasks again. It writes its job ID into the guest's description,
  * so a `job retry` after a failure also continues with that guest instead of creating a second one.
@@ -14,12 +14,14 @@ import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import {
   describeStartedGuest,
   type GuestReport,
+  readStartedState,
   readUnstartedState,
   startNewGuest,
   waitForAddress,
 } from '../../src/cluster/guests/create/first-start.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { summarizeNewGuest } from '../../src/cluster/guests/create/new-guest-result.ts'
 import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/own-guest.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
@@ -49,6 +51,8 @@ const ProvisionPayload = z.object({
   start: z.boolean(),
   /** The guest's static IP address. If omitted, it gets one through DHCP. */
   address: z.string().optional(),
+  /** Set for a VM whose image isn't known to have a guest agent, without which its DHCP address can't be read. */
+  mayLackAgent: z.literal(true).optional(),
   /** The name of the account that accepts the SSH key. */
   user: z.string().optional(),
   /** Seconds until a temporary guest expires. Omitted for a permanent guest. */
@@ -92,6 +96,7 @@ export default defineWorker({
     if (!payload.start) return step.verify('create', describe, { key: 'result', soFar })
 
     await startNewGuest(context, guest)
+    if (payload.mayLackAgent) return step.verify('start', describe, { key: 'result', soFar })
     return step.verify('address', describe, { soFar })
   },
   async leftovers(context) {
@@ -136,15 +141,16 @@ async function describeGuest(
   const report = payload.start ? await reportStartedGuest(context, guest) : await readUnstartedState(context, guest)
   return {
     values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
-    fields: [...fields, ...report.fields],
+    ...(await summarizeNewGuest(context, guest, [...fields, ...report.fields])),
     warnings: report.warnings,
     actions: [guestButton(payload.start ? 'vm show' : 'vm start', guest.vmid, strings)],
   }
 }
 
-/** Reports the guest's status and how to log in, with a warning if it runs normally but has no address. */
+/** Reports the guest's status and how to log in, with a warning if it should report an address but doesn't. */
 async function reportStartedGuest(context: Context, guest: GuestRef): Promise<GuestReport> {
   const { payload, strings } = context
+  if (payload.mayLackAgent && payload.address === undefined) return readStartedState(context, guest)
 
   const address = payload.address ?? (await waitForAddress(context, guest))
   const { fields, warnings } = await describeStartedGuest(context, guest, { address, user: payload.user })

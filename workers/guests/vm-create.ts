@@ -14,6 +14,7 @@ import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { readStartedState, readUnstartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { summarizeNewGuest } from '../../src/cluster/guests/create/new-guest-result.ts'
 import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import {
   driversUrl,
@@ -137,7 +138,7 @@ async function finishVm(context: Context, vm: GuestRef, spec: VmSpec): Promise<O
   const actions = payload.start
     ? [guestButton('vm screen', vmid, strings), guestButton('vm show', vmid, strings)]
     : [guestButton('vm start', vmid, strings)]
-  return { values: { name, vmid, node }, fields, warnings, actions }
+  return { values: { name, vmid, node }, ...(await summarizeNewGuest(context, vm, fields)), warnings, actions }
 }
 
 /**

@@ -19,6 +19,7 @@ import {
 import { TemplatePayload } from '../../src/cluster/guests/create/from-template.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { summarizeNewGuest } from '../../src/cluster/guests/create/new-guest-result.ts'
 import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/own-guest.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
@@ -126,7 +127,7 @@ async function describeVm(
   const report = payload.start ? await reportStartedVm(context, vm) : await readUnstartedState(context, vm)
   return {
     values: { guest: guestTitle({ ...vm, name: payload.name }), node: vm.node },
-    fields: [...expiryFields, ...report.fields],
+    ...(await summarizeNewGuest(context, vm, [...expiryFields, ...report.fields])),
     warnings: report.warnings,
     actions: [guestButton(payload.start ? 'vm show' : 'vm start', vm.vmid, strings)],
   }

@@ -73,7 +73,7 @@ test('a question keeps its node while another VM goes there', async () => {
   await done(`vm create rival node:${node} memory:40G disk:1G`)
 
   await chat.click('admin', question.id, 'confirm')
-  expect(fieldOf((await channel.card(({ state }) => state === 'ok')).message, 'Node')).toBe(node)
+  expect((await channel.card(({ state }) => state === 'ok')).message.title).toContain(`created on ${node}`)
 })
 
 test.each([

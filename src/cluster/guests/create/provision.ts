@@ -9,7 +9,7 @@
  * here: the `guest-provision` worker carries out the plan.
  */
 
-import { type CommonPlanContext, type Plan, planJob } from '../../../core/command.ts'
+import { type CommonPlanContext, type Plan, planJob, transientWarning } from '../../../core/command.ts'
 import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
@@ -108,7 +108,7 @@ export async function planFromImage(
   >,
   planned: PlannedGuest,
   image: SystemImage,
-  worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number }): JobRequest },
+  worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number; mayLackAgent?: true }): JobRequest },
 ): Promise<Plan> {
   const { args, proxmox, translate, strings } = context
   const { storage, sshKeys, diskGiB } = planned
@@ -136,7 +136,10 @@ export async function planFromImage(
   }
 
   const { order, fields, warnings } = planProvisioning(args, planned, { ...file, user }, strings)
-  if (!official) warnings.push(translate('unknownImage', { volid: file.volid }))
+  const payload: Parameters<typeof worker.job>[0] = { ...order, params, diskBytes: diskGiB * GiB }
+  if (!official?.hasAgent) payload.mayLackAgent = true
+
+  if (!official) warnings.push(transientWarning(translate('unknownImage', { volid: file.volid })))
   else if (!official.hasAgent && !order.address) warnings.push(translate('noAgent', { volid: file.volid }))
 
   // Build the equivalent shell commands for `--explain`.
@@ -148,7 +151,7 @@ export async function planFromImage(
   shell.push(`qm resize VMID scsi0 ${diskGiB}G`)
   if (order.start) shell.push('qm start VMID')
 
-  return planJob(worker.job({ ...order, params, diskBytes: diskGiB * GiB }), {
+  return planJob(worker.job(payload), {
     ...planned.plan,
     fields,
     warnings,
@@ -200,12 +203,15 @@ export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, type
   const wanted = basename(typedName)
   const files = await readFiles(proxmox, planned, 'vztmpl')
 
-  let template = findNewestMatch(files.volids.map(basename), wanted)
+  const stored = files.volids.map(basename)
+  const offered = findNewestMatch(stored, wanted) ? [] : await proxmox.appliances(planned.node)
+  const names = [...stored, ...offered.map((appliance) => appliance.template)]
+  const template = findNewestMatch(names, wanted)
   if (template === undefined) {
-    const offered = (await proxmox.appliances(planned.node)).map((appliance) => appliance.template)
-    template = findNewestMatch(offered, wanted)
+    // Users type the start of a name, such as `debian-12` for `debian-12-standard_12.7-1_amd64.tar.zst`.
+    const shortNames = names.map((name) => name.replace(/(?:-standard|-default)?_.*/, ''))
+    throw new UserError('unknown-template', { given: typedName, templates: shortNames.join(', ') })
   }
-  if (template === undefined) throw new UserError('unknown-template', { given: typedName })
 
   return findOrPlanDownload(files, template, { template })
 }

@@ -63,12 +63,27 @@ test.each([
   expect([site.isRunning(100), outcome.actions?.map(({ line }) => line)]).toEqual([false, ['vm start 100']])
 })
 
-test('a VM whose address cannot be read says where to look for it', async () => {
-  addImage('pve1', 'shop.qcow2', GiB)
+test.each(['shop.qcow2', 'debian-13'])(
+  'a VM from %s, which may have no agent, is reported when it runs',
+  async (image) => {
+    addImage('pve1', 'shop.qcow2', GiB)
+    const agentCalls: string[] = []
+    site.beforeCall = ({ path }) => {
+      if (path.includes('/agent/')) agentCalls.push(path)
+    }
+
+    const outcome = await site.create(`image:${image} key:"${sshKey}"`)
+
+    expect(outcome).toMatchObject({ warnings: [], summary: { fields: [{ name: 'State', value: 'running' }] } })
+    expect(agentCalls).toEqual([])
+  },
+)
+
+test('a VM whose agent gives no address says where to look for it', async () => {
   site.beforeCall = ({ path }) => {
     if (path.includes('/agent/')) throw fail('QEMU guest agent is not running')
   }
-  const { warnings } = await site.create(`image:shop.qcow2 key:"${sshKey}"`)
+  const { warnings } = await site.create(`image:almalinux-9 key:"${sshKey}"`)
   expect(warnings).toEqual([expect.stringMatching(/Look for app in your DHCP server.*`vm nic set 100 /)])
 })
 
