@@ -1,11 +1,13 @@
 /** The texts, phrases and examples of `vm set`. */
-import { settingErrors } from '../../src/cluster/guests/settings.ts'
+
+import { poolPlanErrors } from '../../src/cluster/guests/settings/pool.ts'
+import { settingErrors } from '../../src/cluster/guests/settings/settings.ts'
 import type { Example, Phrases } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 
 export const text = defineTexts({
   en: {
-    summary: 'Change cores, memory, name, tags and other settings',
+    summary: 'Change cores, memory, name, pool, notes and other settings',
     act: 'Change [a guest]',
     aliases: [],
     args: {
@@ -23,6 +25,8 @@ export const text = defineTexts({
       user: 'cloud-init user',
       key: 'cloud-init: all SSH keys',
       startup: 'Start order: 2, order=2,up=30,down=60, or none',
+      notes: 'All its notes, or none',
+      pool: 'New pool, or none. Only for admins',
     },
     strings: {
       title: 'Change {guest}',
@@ -42,12 +46,16 @@ export const text = defineTexts({
       user: 'User',
       key: 'SSH key',
       startup: 'Start order',
+      notes: 'Notes',
+      poolPlace: 'Pool {pool} → Members',
+      losesNotes: 'Its current notes will be lost.',
+      leavesBackup: 'The backup job of its current pool will no longer include it.',
       lessMemory: 'A running container loses the memory at once: processes that use it are killed.',
     },
-    errors: settingErrors.en,
+    errors: { ...settingErrors.en, ...poolPlanErrors.en },
   },
   es: {
-    summary: 'Cambiar núcleos, memoria, nombre, etiquetas y otros ajustes',
+    summary: 'Cambiar núcleos, memoria, nombre, pool, notas y otros ajustes',
     act: 'Cambiar [un guest]',
     aliases: ['cambiar', 'configurar'],
     args: {
@@ -65,6 +73,8 @@ export const text = defineTexts({
       user: 'Usuario de cloud-init',
       key: 'cloud-init: todas las claves SSH',
       startup: 'Orden de inicio: 2, orden=2,up=30,down=60 o ninguno',
+      notes: 'Todas sus notas, o none',
+      pool: 'Pool nuevo, o none. Solo para admins',
     },
     strings: {
       title: 'Cambiar {guest}',
@@ -84,10 +94,14 @@ export const text = defineTexts({
       user: 'Usuario',
       key: 'Clave SSH',
       startup: 'Orden de inicio',
+      notes: 'Notas',
+      poolPlace: 'Pool {pool} → Members',
+      losesNotes: 'Se perderán sus notas actuales.',
+      leavesBackup: 'El trabajo de respaldo de su pool actual ya no lo incluirá.',
       lessMemory:
         'Un contenedor en ejecución pierde la memoria de inmediato: pueden terminarse los procesos que la usan.',
     },
-    errors: settingErrors.es,
+    errors: { ...settingErrors.es, ...poolPlanErrors.es },
   },
 })
 
@@ -122,6 +136,8 @@ export const examples: Example[] = [
   { input: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },
   { input: 'vm set db1 name:db2 tags:lab,sql onboot:true boot:scsi0,net0', plans: 'guest-config' },
   { input: 'vm set db1 startup:order=2,up=30,down=60', plans: 'guest-config' },
+  { input: 'vm set db1 notes:"Ask Ana before a reboot"', plans: 'guest-config' },
+  { input: 'vm set db1 pool:shop', refuses: 'missing-pool' },
   { input: 'vm set db1 startup:early', refuses: 'bad-startup' },
   { input: 'vm set web1', refuses: 'nothing-to-change' },
   { input: 'vm set web1 memory:100T', refuses: 'larger-than-node' },

@@ -22,6 +22,8 @@ export type Permission =
       readonly since?: number
       /** Set if the access management token needs these privileges, rather than the token for ordinary changes. */
       readonly token?: 'access'
+      /** Set if only admins can use what needs these privileges, so `access grant may:` doesn't pass them on. */
+      readonly isForAdmins?: true
     }
   | { readonly rootOnly: `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}` }
 

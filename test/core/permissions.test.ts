@@ -105,6 +105,8 @@ const calls: Record<string, string[]> = {
   createBackupJob: ['POST /cluster/backup'],
   deleteBackupJob: ['DELETE /cluster/backup/{id}'],
   pendingChanges: ['GET /nodes/{node}/qemu/{vmid}/pending'],
+  updatePool: ['PUT /pools'],
+  updatePoolByPath: ['PUT /pools/{poolid}'],
   updateGuest: ['PUT /nodes/{node}/qemu/{vmid}/config'],
 }
 

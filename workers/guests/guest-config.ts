@@ -1,28 +1,28 @@
 /**
  * Changes a guest's configuration, for commands such as `vm disk add` and `vm nic remove`, and reports whether each
- * change is already in effect.
+ * change is already in effect. For `vm set`, it can also move the guest to another pool.
  *
  * On a running guest, Proxmox applies some changes immediately and keeps others pending until the next restart.
  * Cloud-init settings also need a restart. We send the digest (hash) of the configuration that the command saw, so
  * Proxmox rejects the request if someone has changed anything since.
  *
  * After a crash, the job first compares the configuration with the requested values, and sends nothing if they all
- * match.
+ * match. It does the same for the pool.
  */
-import { z } from 'zod'
-import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
+import { type ConfigChange, ConfigPayload, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
+import { permissionsByConfigKey } from '../../src/cluster/guests/config-permissions.ts'
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   configPermissions,
-  GuestId,
   listGuestLocks,
   locateGuest,
   rebootButtons,
   waitUntilListed,
 } from '../../src/cluster/guests/guest-job.ts'
+import { checkPool, moveToPool } from '../../src/cluster/guests/settings/pool.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
 import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
@@ -36,30 +36,35 @@ const diskKeyPattern = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 const findRename = (changes: readonly ConfigChange[]): ConfigChange | undefined =>
   changes.find(({ key }) => key === 'name' || key === 'hostname')
 
-const ConfigPayload = GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) })
-
-type Context = RunContext<z.output<typeof ConfigPayload>, typeof text.en>
+type Context = RunContext<ConfigPayload, typeof text.en>
 
 export default defineWorker({
   payload: ConfigPayload,
-  permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
+  permissions: [
+    ...configPermissions,
+    ...permissionsByConfigKey.pool,
+    { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] },
+  ],
   locks(payload) {
     const name = findRename(payload.changes)?.value
     return name === undefined ? listGuestLocks(payload) : listNamingLocks({ ...payload, name })
   },
   text,
-  steps: ['find', 'change', 'check'],
+  steps: ['find', 'pool', 'change', 'check'],
   async run(context) {
     const { payload, proxmox, step } = context
-    const { changes, digest } = payload
+    const { changes, digest, poolMove } = payload
     const guest = await locateGuest(context)
 
-    await step.change('change', {
-      call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
-      id: String(guest.vmid),
-      isDone: async () => !(await findMissingChange(context, guest)),
-      send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
-    })
+    // Change the pool first, so that nothing has changed if the token lacks the privilege for it.
+    if (poolMove) await moveToPool(context, poolMove)
+    if (changes.length > 0)
+      await step.change('change', {
+        call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+        id: String(guest.vmid),
+        isDone: async () => !(await findMissingChange(context, guest)),
+        send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
+      })
 
     return step.verify('check', () => checkChanges(context, guest))
   },
@@ -96,6 +101,8 @@ async function checkChanges(context: Context, guest: GuestRef): Promise<OutcomeW
     proxmox.guestState(guest),
   ])
   if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
+
+  if (payload.poolMove) await checkPool(context, payload.poolMove)
 
   const rename = findRename(changes)
   // The cluster's guest list lags behind, so wait for the new name to appear before the user's next command.

@@ -56,7 +56,8 @@ export function findWantedAccess(input: string, path: string, catalogue: Catalog
     const { read, act } = permissionsOf(entry)
     return act.length > 0 ? act : read
   })
-  const allPermissions = privilegesByPath(permissions, major)
+  const sharedPermissions = permissions.filter((permission) => !('isForAdmins' in permission))
+  const allPermissions = privilegesByPath(sharedPermissions, major)
   const permissionsOnPath = allPermissions.filter((permission) => appliesTo(path, permission.path))
   if (permissionsOnPath.length === 0) {
     const wanted = allPermissions

@@ -18,7 +18,8 @@ import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
 import { type GuestPlan, mergeValues, type PlanTextKey, planGuestJob, type WithStrings } from './guest-command.ts'
-import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
+import { GuestId, rebootButtons, toGuestId } from './guest-job.ts'
+import { describePoolMove, listPoolShellLines, PoolMove } from './settings/pool.ts'
 
 export const ConfigChange = z.object({
   key: z.string(),
@@ -33,12 +34,27 @@ export const ConfigChange = z.object({
 })
 export type ConfigChange = z.output<typeof ConfigChange>
 
+/** The payload of the `guest-config` worker. */
+export const ConfigPayload = GuestId.extend({
+  digest: z.string().optional(),
+  changes: z.array(ConfigChange),
+  poolMove: PoolMove.optional(),
+})
+export type ConfigPayload = z.output<typeof ConfigPayload>
+
+type ConfigPlan<Name extends string> = Omit<GuestPlan<Name>, 'shell' | 'fields'> & {
+  changes: ConfigChange[]
+  poolMove?: PoolMove | undefined
+}
+
 /**
  * Returns whether a configuration (including its pending values) already has this change. Ignores the order of the
  * options within a value, because Proxmox sorts them.
  */
 export function hasChange(config: GuestConfig, { key, value, isNewDevice }: ConfigChange): boolean {
   if (isNewDevice) return config[key] !== undefined
+  // Notes are free text, in which the order matters. Proxmox may add a final line break.
+  if (key === 'description') return (config[key] ?? '').trim() === (value ?? '')
 
   const separator = key === 'tags' ? ';' : ','
   const sortOptions = (text = '') => text.trim().split(separator).sort().join()
@@ -61,13 +77,13 @@ export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
 export async function planConfigChanges<Name extends string = never>(
   context: WithStrings<PlanTextKey, 'guest' | 'newValues' | NoInfer<Name>>,
   facts: GuestFacts,
-  worker: { job(payload: GuestId & { digest: string | undefined; changes: ConfigChange[] }): JobRequest },
-  { changes: wantedChanges, ...plan }: Omit<GuestPlan<Name>, 'shell' | 'fields'> & { changes: ConfigChange[] },
+  worker: { job(payload: ConfigPayload): JobRequest },
+  { changes: wantedChanges, poolMove, ...plan }: ConfigPlan<Name>,
 ): Promise<Plan> {
   const { guest, config, tool } = facts
   const changes = wantedChanges.filter((change) => !hasChange(config, change))
 
-  if (changes.length === 0) {
+  if (changes.length === 0 && !poolMove) {
     const { strings } = context
     // `config` includes pending values, so check whether the guest still needs a reboot to get them.
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
@@ -76,14 +92,23 @@ export async function planConfigChanges<Name extends string = never>(
     return answer({ title, state: 'ok', actions: isPending ? rebootButtons(guest.vmid, strings) : [] })
   }
 
-  const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
+  const payload: ConfigPayload = { ...toGuestId(guest), digest: config.digest, changes }
+  const fields = changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` }))
+  const shellLines = changes.length > 0 ? [`${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`] : []
+  if (poolMove) {
+    payload.poolMove = poolMove
+    fields.push(describePoolMove(poolMove))
+    shellLines.push(...listPoolShellLines(guest.vmid, poolMove))
+  }
+
+  const job = worker.job(payload)
   return planGuestJob<'newValues' | Name>(context, facts, job, {
     ...plan,
     values: mergeValues<'newValues', Name>({ newValues: changes.map(({ after }) => after).join('; ') }, plan.values),
     // Don't allow a retry when adding a device, because planning the command again would add a second one.
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
-    fields: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
-    shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,
+    fields,
+    shell: shellLines.join(' && '),
   })
 }
 

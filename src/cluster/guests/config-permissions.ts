@@ -21,6 +21,7 @@ export const permissionsByConfigKey = {
   balloon: [onGuest('VM.Config.Memory')],
 
   name: [onGuest('VM.Config.Options')],
+  description: [onGuest('VM.Config.Options')],
   tags: [onGuest('VM.Config.Options')],
   onboot: [onGuest('VM.Config.Options')],
   // For VMs, Proxmox also requires `Sys.Modify` on `/`. We leave that out, because `access grant` would give it to
@@ -47,6 +48,12 @@ export const permissionsByConfigKey = {
   mp: diskPermissions,
   efidisk: diskPermissions,
   tpmstate: diskPermissions,
+
+  // The pool isn't stored in the guest's configuration, but the same worker changes it.
+  pool: [
+    { path: '/pool/{poolid}', privileges: ['Pool.Allocate'], isForAdmins: true },
+    { path: '/vms/{vmid}', privileges: ['VM.Allocate'], isForAdmins: true },
+  ],
 } satisfies Record<string, readonly Permission[]>
 
 export type ConfigKey = keyof typeof permissionsByConfigKey

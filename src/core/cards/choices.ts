@@ -57,7 +57,9 @@ export async function choices(
     case 'storage':
       return toSortedChoices(listStorages(await proxmox.resources(), argFacts.content ?? []))
     case 'pool':
-      return toSortedChoices(listPools(await proxmox.resources()))
+      if (!argFacts.isTarget) return toSortedChoices(listPools(await proxmox.resources()))
+      // A user who is limited to pools can't move a guest, and must not see the other pools.
+      return ownNames ? [...toSortedChoices(await proxmox.pools()), toChoice('none')] : []
     case 'tag':
       return toSortedChoices(listTags(await proxmox.resources()))
     case 'template':

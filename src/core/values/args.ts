@@ -69,6 +69,8 @@ interface ArgMeta {
    * is one of the `options`), or a file that may exist only on the bot's machine.
    */
   names?: 'group' | 'host' | 'image' | 'localFile'
+  /** Set for the pool that a guest moves to. Its suggestions include empty pools and `none`. */
+  isTarget?: true
   /** What the text is a list of. A form shows these items as a multiple-choice field. */
   lists?: 'rankedNodes' | 'guests' | 'guestsWithoutHa'
 }
@@ -284,6 +286,12 @@ export const arg = {
   image,
   /** The name of a resource pool. */
   pool: anyToken('pool'),
+  /** The name of a resource pool to move a guest to, or `none`. */
+  targetPool: () =>
+    withMeta(
+      token().transform((value) => value),
+      { kind: 'pool', isTarget: true },
+    ),
   /** A container template, specified by a prefix of its file name. */
   template: anyToken('template'),
   job: anyToken('job'),

@@ -10,6 +10,7 @@ import {
   FactorsReply,
   GroupsReply,
   PermissionsReply,
+  PoolsReply,
   RealmOptionsReply,
   RealmsReply,
   RolesReply,
@@ -31,6 +32,8 @@ export const accessReads = ({ api, read }: Client) => ({
   users: (options?: CallOptions) => read(UsersReply, api(options).access.users.$get({ full: true })),
   /** Returns whether an account needs a second factor to log in. */
   hasSecondFactor: (user: string, options?: CallOptions) => read(FactorsReply, api(options).access.tfa.$(user).$get()),
+  /** Returns the names of all pools on which our token has `Pool.Audit`, including empty ones. */
+  pools: (options?: CallOptions) => read(PoolsReply, api(options).pools.$get()),
   /** Returns whether the pool exists. Throws without `Pool.Audit` on it, and before Proxmox VE 8.1. */
   async hasPool(poolid: string, options?: CallOptions): Promise<boolean> {
     try {

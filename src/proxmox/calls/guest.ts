@@ -113,6 +113,12 @@ export const guestWrites = ({ api }: Client) => ({
     startTask(guestAt(api(options), guest).migrate.$post(params)),
   updateGuest: (guest: GuestRef, params: Params, options?: CallOptions) =>
     send(guestAt(api(options), guest).config.$put(params)),
+  /** Changes a pool's members. Only Proxmox VE 8.1 and later have this call, with nested pools and `allow-move`. */
+  updatePool: (poolid: string, params: Params, options?: CallOptions) =>
+    send(api(options).pools.$put({ poolid, ...params })),
+  /** Like `updatePool`, for the versions before 8.1. */
+  updatePoolByPath: (poolid: string, params: Params, options?: CallOptions) =>
+    send(api(options).pools.$(poolid).$put(params)),
   /** Returns the resize task's UPID, or `null` for a VM before Proxmox VE 8, which resizes without a task. */
   resizeDisk: (guest: GuestRef, params: Params, options?: CallOptions) =>
     parseWritten(UpidReply.nullish(), guestAt(api(options), guest).resize.$put(params)),

@@ -84,3 +84,5 @@ export const UsersReply = z.array(
 export const FactorsReply: z.ZodType<boolean> = z
   .array(z.object({ type: z.string().optional(), enable: z.unknown().optional() }))
   .transform((factors) => factors.some(({ type }) => type !== 'recovery'))
+
+export const PoolsReply = z.array(z.object({ poolid: z.string() }).transform(({ poolid }) => poolid))

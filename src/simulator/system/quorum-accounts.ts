@@ -30,6 +30,7 @@ const SETUP_PRIVILEGES: readonly string[] = [
   'Datastore.AllocateSpace',
   'Datastore.AllocateTemplate',
   'Datastore.Audit',
+  'Pool.Allocate',
   'SDN.Use',
   'Sys.AccessNetwork',
   'Sys.Audit',

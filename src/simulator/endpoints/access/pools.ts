@@ -101,9 +101,11 @@ function changeGuest(ctx: Context, pool: Pool, vmid: number) {
 
   if (pool.vmids.has(vmid)) throw fail(`VM ${vmid} is already a pool member`)
   const currentPool = [...ctx.config.access.pools.values()].find(({ vmids }) => vmids.has(vmid))
-  if (currentPool && !ctx.flag('allow-move')) {
+  const allowsMove = ctx.flag('allow-move')
+  if (currentPool && !allowsMove) {
     throw fail(`VM ${vmid} belongs already to pool '${currentPool.poolid}' and 'allow-move' is not set`)
   }
+  if (currentPool) ctx.check(`/pool/${currentPool.poolid}`, 'Pool.Allocate')
 
   currentPool?.vmids.delete(vmid)
   pool.vmids.add(vmid)

@@ -11,21 +11,22 @@
 
 import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
-import type { CommonPlanContext } from '../../core/command.ts'
-import { createErrorFactory, UserError } from '../../core/errors.ts'
-import { defineTexts, type Language } from '../../core/language.ts'
-import type { Strings } from '../../core/ports.ts'
-import { arg, formatSize, MiB, parseSize } from '../../core/values/args.ts'
-import { parseBoolean } from '../../core/values/boolean.ts'
-import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
-import { parseConfig } from './config/parse.ts'
-import { changeStartup, describeStartup, startupErrors } from './config/start-order.ts'
-import type { ConfigChange } from './config-change.ts'
-import type { ConfigKey } from './config-permissions.ts'
-import { isLargeEnough } from './create/choose-node.ts'
-import { describeSshKeys, parseSshKeys, requireCloudInit } from './create/cloud-init.ts'
-import { type GuestFacts, nameKey } from './guest.ts'
-import { formatTags } from './tags.ts'
+import type { CommonPlanContext } from '../../../core/command.ts'
+import { createErrorFactory, UserError } from '../../../core/errors.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
+import type { Strings } from '../../../core/ports.ts'
+import { arg, formatSize, MiB, parseSize } from '../../../core/values/args.ts'
+import { parseBoolean } from '../../../core/values/boolean.ts'
+import { isOn, parseList, parseOptions, printOptions } from '../config/grammar.ts'
+import { parseConfig } from '../config/parse.ts'
+import { changeStartup, describeStartup, startupErrors } from '../config/start-order.ts'
+import type { ConfigChange } from '../config-change.ts'
+import type { ConfigKey } from '../config-permissions.ts'
+import { isLargeEnough } from '../create/choose-node.ts'
+import { describeSshKeys, parseSshKeys, requireCloudInit } from '../create/cloud-init.ts'
+import { type GuestFacts, nameKey } from '../guest.ts'
+import { formatTags } from '../tags.ts'
+import { checkNotes, describeNotes, notesErrors, replaceNotes } from './notes.ts'
 
 export const settingArgs = {
   cores: arg.integer({ min: 1, max: 512 }).optional(),
@@ -45,6 +46,7 @@ export const settingArgs = {
   user: arg.word().optional(),
   key: arg.text().optional(),
   startup: arg.text({ longest: 60 }).optional(),
+  notes: arg.text().optional(),
 }
 export type Settings = z.output<z.ZodObject<typeof settingArgs>>
 type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
@@ -65,6 +67,7 @@ export const settingKeys = [
   'ciuser',
   'sshkeys',
   'startup',
+  'description',
 ] as const satisfies readonly ConfigKey[]
 
 export const settingErrors = defineTexts({
@@ -75,6 +78,7 @@ export const settingErrors = defineTexts({
     },
     'unknown-boot-device': { says: 'The VM has no device {given}. It has: {devices}.', hint: 'vm show {vmid}' },
     ...startupErrors.en,
+    ...notesErrors.en,
     'startup-outside-pools': {
       says: 'The start order also delays guests outside your pools. Ask somebody whose role is not limited to pools.',
       hint: 'help vm set',
@@ -84,6 +88,7 @@ export const settingErrors = defineTexts({
     'larger-than-node': 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
     'unknown-boot-device': 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
     ...startupErrors.es,
+    ...notesErrors.es,
     'startup-outside-pools':
       'El orden de inicio también retrasa guests fuera de tus pools. Pídeselo a alguien cuyo rol no esté limitado a pools.',
   },
@@ -118,6 +123,7 @@ export async function planSettingChanges(
   // restricts it for the same reason.
   if (settings.startup !== undefined && caller.pools !== undefined) throw settingError('startup-outside-pools')
 
+  checkSettingFormats(settings)
   refuseUnsupportedSettings(facts, settings)
   refuseUnusableSizes(facts, settings)
   refuseUnknownBootDevice(facts, settings)
@@ -137,8 +143,9 @@ export async function planSettingChanges(
   return changes
 }
 
-/** Throws a `UserError` if `startup` or `balloon` is malformed. Their schemas accept them as plain text. */
-export function checkSettingFormats({ startup, balloon }: Settings): void {
+/** Throws a `UserError` if `startup`, `balloon` or `notes` is unusable. Their schemas accept them as plain text. */
+export function checkSettingFormats({ startup, balloon, notes }: Settings): void {
+  if (notes !== undefined) checkNotes(notes)
   // Both calls are only made for the errors that they throw.
   if (startup !== undefined) changeStartup(undefined, startup)
   if (balloon !== undefined) parseBalloonMiB(balloon)
@@ -199,6 +206,11 @@ function createFormats(
       key: 'sshkeys',
       toStored: (keys) => encodeURIComponent(parseSshKeys(keys)),
       describe: (keys = '') => describeSshKeys(decodeUrlText(keys)),
+    },
+    notes: {
+      key: 'description',
+      toStored: (typed) => replaceNotes(config.description, typed),
+      describe: (description) => describeNotes(description, language),
     },
   }
 }
