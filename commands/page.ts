@@ -192,6 +192,7 @@ async function draftPage(
     text: toPlainText(reason).replace(/^[,;]\s*/, '') || undefined,
     incident: incident && {
       id: incident.id,
+      isOpen: incident.state !== 'resolved',
       titles: { en: formatIncidentTitle(incident, 'en', context), es: formatIncidentTitle(incident, 'es', context) },
     },
   }

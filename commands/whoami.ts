@@ -48,7 +48,7 @@ export default defineCommand({
 
     const whoGivesRoles =
       admins.length > 0
-        ? translate('givesValue', { admins: admins.join(', '), identity })
+        ? translate('givesValue', { admins: services.access.joinNames(admins), identity })
         : translate('givesNobody', { identity })
     fields.push(
       { name: translate('language'), value: translate('languageValue', { language }) },

@@ -8,6 +8,7 @@
  * Pending orders and jobs are stored in Redis, so renaming a property requires a migration.
  */
 
+import type { CardReviews } from './cards/reviews.ts'
 import type { Language } from './language.ts'
 import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
@@ -214,10 +215,11 @@ export interface DeferredAnswer {
   values?: Record<string, string>
 }
 
-/** Records the click that resolved a pending order. */
+/** Records how a pending order was resolved. */
 export interface Decision {
-  by: Identity
-  /** The time of the click, in milliseconds since the epoch. */
+  /** Who clicked. Undefined if the order expired. */
+  by?: Identity
+  /** The time of the decision, in milliseconds since the epoch. */
   at: number
   /** Set if the order was dropped without being executed. */
   isDropped?: true
@@ -225,6 +227,8 @@ export interface Decision {
 
 /** Persistent storage for pending orders by card key. Entries are signed, and forged or altered ones are ignored. */
 export interface PendingOrders {
+  /** When to check each waiting card. `save` lists an order's card for its expiry, and `remove` takes it off. */
+  readonly reviews: CardReviews
   find(card: string): Promise<PendingOrder | undefined>
   /** Returns one account's orders that are waiting for a form, a decision or other work. */
   listOf(requester: Identity): Promise<PendingOrder[]>

@@ -194,6 +194,11 @@ export class Access {
     return this.person(identity)?.name ?? this.#membership.nameOf?.(identity) ?? identity.replace(/^web:(?=\w)/, '')
   }
 
+  /** Formats entries returned by `whoMay` for a card. Each person appears once, under the name that `nameOf` gives. */
+  joinNames(entries: readonly string[]): string {
+    return [...new Set(entries.map((who) => this.nameOf(who)))].join(', ')
+  }
+
   /**
    * Resolves an entry returned by `whoMay` to all accounts of that person. Any other entry, such as a group, is
    * returned unchanged.

@@ -128,7 +128,7 @@ async function buildDecisionHandler(
 /** Throws the error for a click that has no handler, saying who already made the decision if we know that. */
 async function refuseLateClick(click: Click, locale: Locale, services: DispatchServices): Promise<never> {
   const decision = await services.pendingOrders.decisionOf(originalCard(click.card))
-  if (!decision) throw new UserError('nothing-waits')
+  if (decision?.by === undefined) throw new UserError('nothing-waits')
   const who = services.access.nameOf(decision.by)
   throw new UserError('already-decided', { who, time: timestampMarkup(decision.at, locale) })
 }

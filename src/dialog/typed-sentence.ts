@@ -8,6 +8,7 @@ import type { Locale } from '../core/language.ts'
 import { asksBack } from '../core/message.ts'
 import { requireOpenChannel } from '../orders/choose-cluster.ts'
 import type { DispatchServices, Line, TypedSentence } from '../orders/events.ts'
+import { scheduleExpiry } from '../orders/flow/expiry.ts'
 import { readingOnce } from '../orders/read-once.ts'
 import { parseLine } from '../syntax/parse-line.ts'
 import { auditRefusal, postReply, replyWithError, toRequest, type UserRequest } from './conversation/answers.ts'
@@ -98,5 +99,6 @@ async function postResolverCard(
     cluster === undefined
       ? undefined
       : await readButtonTimestamp(message, () => services.clusters.withoutNames(cluster))
+  if (asksBack(message)) await scheduleExpiry(request.card, services)
   await postReply({ message, cluster, seenAtSeconds, offer, onlyTo: request.identity }, request, services)
 }

@@ -2,7 +2,10 @@
  * Declares what command handling needs to know about alerts, so that a reply to an alert can be understood in its
  * context. The incidents feature provides the implementation.
  */
+import type { Card } from '../core/cards/outbox.ts'
 import type { Speaker } from '../core/direct-messages.ts'
+import type { Language } from '../core/language.ts'
+import type { Message } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 
 /** Who sent a message, and where. */
@@ -21,6 +24,15 @@ export interface AlertSubject {
   seenAtSeconds: number
   /** The time since users were last alerted about the incident. */
   ageMs: number
+}
+
+export interface ThreadNote {
+  /** Identifies the note. The keys of its cards are derived from this. */
+  key: string
+  stage: number
+  write(language: Language): Message
+  /** Cards that say the same. A thread that contains one of them gets no note. */
+  shownOn: readonly Pick<Card, 'target' | 'thread'>[]
 }
 
 /** Lookups for the alerts that a user may be replying to. */
@@ -42,4 +54,6 @@ export interface Alerts {
    * along with the order's card.
    */
   traceChange(order: Order): Promise<void>
+  /** Posts or updates a note in the incident's thread in each of its cluster's channels. */
+  showInThread(incident: string, note: ThreadNote): Promise<void>
 }

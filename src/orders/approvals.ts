@@ -15,8 +15,8 @@ import { CardStage } from '../core/cards/outbox.ts'
 import { describeSummary, type PlanDescription, type Summarized } from '../core/cards/plan-summary.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
-import { interpolate, type Language } from '../core/language.ts'
-import type { Action, Message, Target } from '../core/message.ts'
+import { defineTexts, interpolate, type Language } from '../core/language.ts'
+import type { Action, ButtonUsers, Message, Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
@@ -33,6 +33,17 @@ import { toRoleScope } from './rights.ts'
 import { dueFields } from './schedule.ts'
 import { closeWaitNote, scheduleWaitEnd } from './solo-wait.ts'
 import { findTargetName, nameField } from './typed-name.ts'
+
+const texts = defineTexts({
+  en: {
+    confirm: 'Expires in {minutes} min.',
+    approve: 'Approvals still needed: {count}, from {who}. Expires in {minutes} min.',
+  },
+  es: {
+    confirm: 'Plazo para confirmar: {minutes} min.',
+    approve: 'Aprobaciones que faltan: {count}, de {who}. Vence en {minutes} min.',
+  },
+})
 
 const minutesToDecide = ({ decisionTimeoutMs }: DispatchServices): number => Math.round(decisionTimeoutMs / 60_000)
 
@@ -77,13 +88,13 @@ export async function askToConfirm(
   if (remark) pending.remark = remark
   if (question) pending.expiresAt = question.expiresAt
 
-  const requesterName = describeRequest(order).by
-  const defaultText = interpolate(common.confirmText, { asker: requesterName, minutes: minutesToDecide(services) })
+  const defaultText = interpolate(texts[order.language].confirm, { minutes: minutesToDecide(services) })
   const sentences = [question?.text ?? defaultText]
   if (isChanged) sentences.unshift(common.changedText, formatPlanChanges(changes, order))
   if (remark) sentences.unshift(remark)
-  const agree: Action = { ...confirmButton(order, plan, services), plan: pending.plan! }
-  const cancel: Action = { id: 'cancel', label: actions.cancel }
+  const offeredTo = { user: order.requester }
+  const agree: Action = { ...confirmButton(order, plan, services), plan: pending.plan!, offeredTo }
+  const cancel: Action = { id: 'cancel', label: actions.cancel, offeredTo }
   const { text: summary, fields } = describePlanToRequester(order, plan, services)
   const message: Message = {
     title: plan.title,
@@ -146,7 +157,7 @@ export function approvalsNeeded({ path }: Order, plan: ChangePlan, { approvals, 
  * Returns the users and groups, as written in the configuration, that could approve the order because they have the
  * required role in one of the channels. The requester is excluded.
  */
-export function possibleApprovers(order: Order, services: DispatchServices): string[] {
+function possibleApprovers(order: Order, services: DispatchServices): string[] {
   const { role } = services.catalogue.commandAt(order.path)
   const channels = [order.target, ...otherChannels(order, services)]
   const approvers = channels.flatMap((channel) =>
@@ -155,8 +166,8 @@ export function possibleApprovers(order: Order, services: DispatchServices): str
   return [...new Set(approvers)]
 }
 
-export const nameApprovers = (order: Order, services: DispatchServices): string[] =>
-  possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
+export const nameApprovers = (order: Order, services: DispatchServices): string =>
+  services.access.joinNames(possibleApprovers(order, services))
 
 /**
  * Returns whether the requester may proceed without approval: the configuration allows it, and nobody else could
@@ -222,11 +233,12 @@ export async function askForApproval(
 ): Promise<void> {
   const { order, solo } = pending
   const { actions } = services.strings[order.language]
-  const cancel = { id: 'cancel', label: actions.cancel } as const
+  const offeredTo = { user: order.requester }
+  const cancel: Action = { id: 'cancel', label: actions.cancel, offeredTo }
   const question = approvalQuestion(pending, order, plan, services)
 
   if (solo) {
-    const confirm = agreeButton('confirm', actions.confirm, pending)
+    const confirm = { ...agreeButton('confirm', actions.confirm, pending), offeredTo }
     await showChange(order, { ...question, actions: [confirm, cancel] }, CardStage.waiting, services)
     return scheduleWaitEnd(pending, solo.from, services)
   }
@@ -264,12 +276,19 @@ function approvalQuestion(pending: PendingOrder, shownOrder: Order, plan: Change
 
   const { text: summary, fields } = describePlan(plan, strings)
 
+  const { role } = services.catalogue.commandAt(pending.order.path)
+  const offeredTo: ButtonUsers = { except: pending.order.requester }
+  if (role !== 'anyone') offeredTo.role = role
+
   const question: Message & { actions: Action[] } = {
     title: plan.title,
     state: 'waiting',
     text: `${summary}\n\n${text}`.trim(),
     fields: [...dueFields(shownOrder), ...fields],
-    actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
+    actions: [
+      { ...agreeButton('approve', actions.approve, pending), offeredTo },
+      { id: 'reject', label: actions.reject, offeredTo },
+    ],
   }
   return question
 }
@@ -287,9 +306,12 @@ function approvalText(
     return interpolate(common.soloText, { asker: requesterName, time: timestampMarkup(solo.from, shownOrder), minutes })
 
   const count = approvalsNeeded(order, plan, services) - approvedBy.length
-  const who = [...new Set(nameApprovers(order, services))].join(', ') || common.none
-  const { role } = services.catalogue.commandAt(order.path)
-  return interpolate(common.approveText, { asker: requesterName, count, role, who, minutes })
+  const { access } = services
+  const missing = possibleApprovers(order, services).filter(
+    (approver) => !access.accountsOf(approver).some((account) => approvedBy.includes(account)),
+  )
+  const who = access.joinNames(missing) || common.none
+  return interpolate(texts[shownOrder.language].approve, { count, who, minutes })
 }
 
 /**
@@ -328,6 +350,9 @@ async function planInLanguageOf(
   return isSame ? translated : plan
 }
 
+/** Builds a card's message in the language of its readers. */
+type BuildMessage = (strings: Strings, language: Language) => Message
+
 /**
  * Replaces the approval requests in the other channels with the outcome. A solo decision has no such copies, so its
  * note about the waiting period is closed instead.
@@ -336,14 +361,14 @@ async function planInLanguageOf(
 export async function closeRequestsInOtherChannels(
   pending: PendingOrder,
   services: DispatchServices,
-  buildMessage: (strings: Strings) => Message,
+  buildMessage: BuildMessage,
   stage: number = CardStage.decided,
 ): Promise<void> {
   if (pending.solo) return closeWaitNote(pending, services)
   if (pending.kind !== 'approve') return
 
   for (const copy of listRequestsInOtherChannels(pending, services)) {
-    await showChange(copy, buildMessage(services.strings[copy.language]), stage, services)
+    await showChange(copy, buildMessage(services.strings[copy.language], copy.language), stage, services)
   }
 }
 
@@ -395,9 +420,9 @@ async function announce(
 export async function closeCards(
   pending: PendingOrder,
   services: DispatchServices,
-  buildMessage: (strings: Strings) => Message,
+  buildMessage: BuildMessage,
 ): Promise<void> {
   const { order } = pending
-  await showChange(order, buildMessage(services.strings[order.language]), CardStage.decided, services)
+  await showChange(order, buildMessage(services.strings[order.language], order.language), CardStage.decided, services)
   await closeRequestsInOtherChannels(pending, services, buildMessage)
 }

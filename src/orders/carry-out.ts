@@ -8,8 +8,9 @@
 
 import { CardStage } from '../core/cards/outbox.ts'
 import { type ActionPlan, type ChangePlan, type JobPlan, listWarningTexts } from '../core/command.ts'
-import type { Message } from '../core/message.ts'
-import type { Order } from '../core/order.ts'
+import { type Message, opensForm } from '../core/message.ts'
+import type { Order, OrderedJob, PressedButton } from '../core/order.ts'
+import type { OwnOrder } from '../core/work/own-work.ts'
 import { isPrivateResult } from './audience.ts'
 import type { DispatchServices } from './events.ts'
 import { buildJob } from './job-record.ts'
@@ -24,7 +25,10 @@ import {
 } from './order-card.ts'
 import { readAuditedGuests } from './order-guests.ts'
 import { auditOrder } from './planning.ts'
+import { tryReadLine } from './read-order.ts'
 import { describeQueuedJob } from './schedule.ts'
+
+const maxSearchedCards = 20
 
 interface AllowedChange<P extends ChangePlan> {
   order: Order
@@ -60,7 +64,39 @@ async function queueJob(change: AllowedChange<JobPlan>, services: DispatchServic
   const card = describeQueuedJob(job, services.strings[order.language], services.now())
   await showChange(order, card, CardStage.queued, services)
 
+  // Treat a button that offers the same command as pressed. The job shows its `pressed` button again if it fails.
+  const offered = await findOfferedButtons(job, services)
+  if (offered[0]) job.pressed ??= offered[0]
+  for (const button of offered) await services.outbox.hideButton?.(button)
+
   await services.enqueue(job)
+}
+
+/**
+ * Returns the buttons on the cards of earlier jobs that would run this job's command for one of its guests, such as
+ * Start on the card of a new VM.
+ */
+async function findOfferedButtons(job: OrderedJob, services: DispatchServices): Promise<PressedButton[]> {
+  const { catalogue, outbox, work } = services
+  const vmids = new Set(job.seen?.vmids.map(String))
+  if (vmids.size === 0 || job.dueAtMs !== undefined) return []
+
+  const isSameCommand = (line: string): boolean => {
+    const [, path = '', vmid = ''] = /^(.+) (\d+)$/.exec(line) ?? []
+    return vmids.has(vmid) && tryReadLine(path, catalogue)?.entry.command === catalogue.commandAt(job.path)
+  }
+  const isAboutSameGuest = ({ path, subjects: { changes, uses } }: OwnOrder): boolean =>
+    path !== job.path && [...changes, ...uses].some((subject) => vmids.has(subject.replace('guest:', '')))
+
+  const earlierJobs = (await work.listEnded(job.cluster, isAboutSameGuest)).slice(0, maxSearchedCards)
+  const cards = await Promise.all(earlierJobs.map(({ card }) => outbox.find(card)))
+  return cards
+    .filter((card) => card !== undefined)
+    .flatMap(({ key, message: { actions = [] } }) =>
+      actions
+        .filter(({ id, line = '' }) => !opensForm(id) && isSameCommand(line))
+        .map(({ id }) => ({ card: key, action: id })),
+    )
 }
 
 async function performAction(change: AllowedChange<ActionPlan>, services: DispatchServices): Promise<void> {

@@ -56,9 +56,12 @@ export async function showOnCard(
   return isStored ? 'shown' : 'outdated'
 }
 
-/** Like `showOnCard`, but also shows the requester and their command line. Used for commands that change something. */
+/**
+ * Like `showOnCard`, but also shows the requester and their command line, unless the message has its own `request`.
+ * Used for commands that change something.
+ */
 export const showChange: typeof showOnCard = (order, message, stage, services) =>
-  showOnCard(order, { ...message, request: describeRequest(order) }, stage, services)
+  showOnCard(order, { request: describeRequest(order), ...message }, stage, services)
 
 export const isInDirectMessage = ({ requester: identity, target }: Order) => isDirectMessage({ identity, target })
 

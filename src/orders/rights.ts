@@ -119,7 +119,7 @@ function refuseRole(
     command,
     needs,
     have: heldRole ?? strings[language].common.none,
-    who: who.join(', '),
+    who: access.joinNames(who),
   })
 }
 
@@ -279,7 +279,7 @@ export async function findJobRefusal(
     const role = await readCurrentRole({ identity, needs, place, within: job.within }, access, clusters)
     if (isRoleAtLeast(role, needs)) continue
 
-    const who = access.whoMay(needs, place).join(', ')
+    const who = access.joinNames(access.whoMay(needs, place))
     return new UserError('not-allowed', { command: job.path, needs, have: role ?? '-', who })
   }
   return findRemovalRefusal([job.requester, ...job.approvedBy], job.createdAt ?? job.askedAt, access)

@@ -161,7 +161,7 @@ test('a member begins one thing of every kind', async () => {
 
   const refusal = await rosa.type('team list', /Ask an admin/)
   await rosa.click(refusal, refusal.message.actions![0]!.id)
-  begun.help = await admin.sees(/^rosa asks for help/)
+  begun.help = await admin.sees(/^rosa asks admin to run/)
 
   begun.scheduled = await rosa.type('vm start vm103 at:+2h', /Scheduled/)
   begun.queued = await rosa.type('vm create fromrosa node:pve1', /fromrosa/)
@@ -247,7 +247,7 @@ test('with a new link, the member starts afresh', async () => {
 
   const refusal = await rosa.type('team list', /Ask an admin/)
   await rosa.click(refusal, refusal.message.actions![0]!.id)
-  expect((await admin.sees(/^rosa asks for help/)).id).not.toBe(begun.help.id)
+  expect((await admin.sees(/^rosa asks admin to run/)).id).not.toBe(begun.help.id)
 
   await rosa.click(begun.approval, 'approve')
   await luis.seesOn(begun.approval, /still needed: 1/)

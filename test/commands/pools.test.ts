@@ -86,7 +86,7 @@ test('whoami names the pools, and only the admins who can give a role', async ()
 
   const values = fields.map(({ value }) => value)
   expect(values).toEqual(expect.arrayContaining(['only in some pools', 'operator: web']))
-  expect(values.at(-1)).toMatch(/^Ask an admin: web:admin\. /)
+  expect(values.at(-1)).toMatch(/^Ask an admin: admin\. /)
 })
 
 test('a form offers only the guests of the pools, and its answer is held to them', async () => {

@@ -37,6 +37,7 @@ import { Pace } from '../../src/proxmox/http/pace.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
 import { MemoryConversations } from '../commands/fixtures/memory-conversations.ts'
 import { MemoryOncall, memoryTeam } from '../commands/fixtures/memory-oncall.ts'
+import { MemoryReviews } from '../commands/fixtures/memory-reviews.ts'
 import { MemoryRestoreTests } from '../features/restore-tests/memory-restore-tests.ts'
 import { MemoryCounters } from '../features/usage/memory-counters.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
@@ -167,6 +168,7 @@ export function startDispatch() {
       listOf: async () => [],
       listWaiting: async () => [],
       listAwaitingApproval: async () => [],
+      reviews: new MemoryReviews(),
       decisionOf: async () => undefined,
     },
     nextSteps,

@@ -47,6 +47,10 @@ test.each(['node reboot pve3', '/node reboot pve3', 'please reboot pve3'])(
   },
 )
 
+test('a refusal names those who have the role as an approval does', async () => {
+  expect((await harness.say('node reboot pve3')).error?.hint).toBe('Ask one of: admin')
+})
+
 test('a refused button can be asked for, but not a decision that already waits', async () => {
   const button = commandButton('vm start 100', 'Start')
   const message = { title: 'web1', state: 'info' as const, actions: [button] }
@@ -106,7 +110,7 @@ test('during an incident the request pages an admin, and only once', async () =>
   expect(refusal.text).toBe('An incident is open, so "Ask an admin" pages admin.')
   const { reply } = await harness.click(refusal.key, 'run.ask.admin')
   expect(reply?.title).toBe('Paging admin: not acknowledged yet')
-  expect(harness.pages.sent[0]?.request.text).toContain('node reboot pve3. My request is in the channel.')
+  expect(harness.pages.sent[0]?.request.text).toBe('Please run: node reboot pve3')
   expect((await ask('node reboot pve3', 'operator')).title).toMatch(/already asked/)
 
   const laterMs = Date.now() + 20 * 60_000
@@ -138,7 +142,8 @@ test("a dead node's steps offer an operator to page an admin for the move", asyn
   harness.incidents.begin('i-000001', { kind: 'node.lost', node: 'pve3' })
   expect((await readSteps('admin')).actions).toHaveLength(1)
   const steps = await readSteps('operator')
-  expect(steps.actions?.[1]?.label).toBe('Ask an admin: Move the guests without HA')
+  expect(steps.actions?.map(({ label }) => label)).toEqual(['Ask an admin'])
+  expect(steps.text).toContain('“Move the guests without HA” needs the role admin.')
   await harness.click(steps.key, 'run.ask.admin')
   expect(listPaged()).toEqual([['web:admin', 'i-000001']])
   expect(listRequests()[0]?.message.quote).toBe('node rescue pve3')

@@ -73,6 +73,7 @@ describe('the cluster of a direct message', () => {
       listPeopleOnCall: async () => [],
       isResponder: async () => true,
       traceChange: async () => {},
+      showInThread: async () => {},
     },
   })
 

@@ -138,7 +138,7 @@ describe('a confirmation', () => {
   ])('that comes 15 minutes and %i ms after its question gets the error %s', async (lateMs, code) => {
     const { say, click, message, time } = changedToy(testRedis)
     const card = await say('web:ana', 'toy risk 100')
-    expect((await message(card))?.text).toContain('ana must confirm within 15 minutes')
+    expect((await message(card))?.text).toContain('Expires in 15 min.')
 
     time.ms += 15 * minuteMs + lateMs
 
@@ -297,7 +297,7 @@ describe('an approval', () => {
     const toy = changedToy(testRedis, { approvals: { destroys: 1, access: 2 } })
     toy.changePlans('toy destroy', { needs: 'access-approval' })
     const card = await confirmDestroy(toy)
-    expect((await toy.message(card))?.text).toContain('still needed: 2, from people with the role operator: luis, rosa')
+    expect((await toy.message(card))?.text).toContain('still needed: 2, from luis, rosa')
 
     await toy.click('web:luis', card, 'approve')
     expect((await toy.message(card))?.text).toContain('still needed: 1')

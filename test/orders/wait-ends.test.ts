@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Command } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { everything, wholeNode } from '../../src/core/work/subjects.ts'
-import { watchWaitingOrders } from '../../src/orders/waiting/wait.ts'
+import { watchWaits } from '../../src/orders/flow/review-cards.ts'
 import { visibleText } from '../card-text.ts'
 import { setReader } from '../commands/fixtures/readers.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
@@ -28,7 +28,7 @@ function waitingToy() {
   return {
     ...toy,
     /** Runs the bot's loop over the waiting lines once. */
-    look: watchWaitingOrders(services, (end) => toy.dispatch.handleTimer(end)),
+    look: watchWaits(services, (end) => toy.dispatch.handleTimer(end)),
     /** Types a line a moment after the one before it. */
     type(...line: Parameters<typeof toy.say>): Promise<string> {
       time.ms += 1
@@ -125,6 +125,20 @@ describe('a line that waits for a job', () => {
     expect(await statusOf(second)).toBe(status)
   })
 
+  test('and for a second one no longer lists the one that has ended', async () => {
+    const { type, endJob, look, message } = waitingToy()
+    const first = await type('web:ana', 'toy change 100', { event: 'e1' })
+    await type('web:ana', 'toy change 101', { event: 'e2' })
+    const last = await type('web:ana', 'toy change 102', { follows: ['e1', 'e2'] })
+    const listAwaited = async () => (await message(last))?.fields?.map(({ value }) => value)
+    expect(await listAwaited()).toEqual(['toy change 100', 'toy change 101'])
+
+    await endJob(first, 'ok')
+    await look()
+
+    expect(await listAwaited()).toEqual(['toy change 101'])
+  })
+
   test("is planned before the same person's next line that waits for that job", async () => {
     const { type, endJob, look, statusOf } = waitingToy()
     const first = await type('web:ana', 'toy change 100', { event: 'e1' })
@@ -207,6 +221,42 @@ test('a line behind the question of its block goes ahead of it when its user pre
   await look()
 
   expect([await statusOf(first), await statusOf(second)]).toEqual(['confirm', 'job'])
+})
+
+test('a question that expires says so, and the rest of its block does not run', async () => {
+  const { type, click, look, statusOf, message, time } = waitingToy()
+  const first = await type('web:ana', 'toy risk 100', { event: 'e1' })
+  time.ms += 15 * minuteMs
+  await look()
+  expect(await statusOf(first)).toBe('confirm')
+
+  time.ms += 1000
+  await look()
+  const second = await type('web:ana', 'toy change 101', { event: 'e2', follows: ['e1'] })
+
+  expect(await message(first)).toMatchObject({ title: 'Expired: endangers 100', state: 'warning' })
+  expect((await message(first))?.actions).toBeUndefined()
+  expect(await statusOf(second)).toBe('line-dropped')
+  expect((await click('web:ana', first, 'confirm'))?.error?.code).toBe('nothing-waits')
+})
+
+test("a question's buttons are offered to those who can use them", async () => {
+  const { type, click, message } = waitingToy()
+  const card = await type('web:ana', 'toy destroy 100')
+  const listUsers = async () => (await message(card))?.actions?.map(({ id, offeredTo }) => [id, offeredTo])
+  const [requester, others] = [{ user: 'web:ana' }, { role: 'operator', except: 'web:ana' }]
+  expect(await listUsers()).toEqual([
+    ['confirm', requester],
+    ['cancel', requester],
+  ])
+
+  await click('web:ana', card, 'confirm')
+
+  expect(await listUsers()).toEqual([
+    ['approve', others],
+    ['reject', others],
+    ['cancel', requester],
+  ])
 })
 
 describe('a refused line that waits for two questions', () => {

@@ -30,7 +30,8 @@ import { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { waitLoop, watchWaitingOrders } from '../../orders/waiting/wait.ts'
+import { watchWaits } from '../../orders/flow/review-cards.ts'
+import { waitLoop } from '../../orders/waiting/wait.ts'
 import { withWordedButtons } from '../../syntax/labels/buttons.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
 import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
@@ -204,10 +205,10 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   const inputHandler = runtime.labLanguage?.observe(router, services) ?? router
   const arrivals = openArrivals(queueRedis, prefix, recordCrypto)
   const lineOrder = new LineOrder(arrivals, services, (line) => inputHandler.handleLine(line))
-  // Poll the commands that are waiting, and put an event in the inbox when a wait is over.
+  // Poll the commands and cards that are waiting. When a command's wait is over, an event goes into the inbox.
   runtime.loops.start(
     waitLoop,
-    watchWaitingOrders(services, (end) => inbox.startTimer(end)),
+    watchWaits(services, (end) => inbox.startTimer(end)),
   )
   const dispatch = {
     handleLine: (typed: TypedLine) => lineOrder.handleMessage(typed),

@@ -16,7 +16,7 @@ import { planHash } from '../../orders/agreed-plan.ts'
 import { askForApproval } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { dropOrder } from '../../orders/flow/decisions.ts'
-import { endRoleRequests } from '../../orders/flow/request-slots.ts'
+import { endCardsOf } from '../../orders/flow/review-cards.ts'
 import { planOrder } from '../../orders/planning.ts'
 import type { Runtime } from '../runtime.ts'
 import { announceRemoval } from './notices.ts'
@@ -50,15 +50,16 @@ export class PersonRemoval {
     const ownSwaps = swaps.filter(({ person, until }) => this.#isPerson(person) && until > oncall.now())
     for (const swap of ownSwaps) await oncall.deleteSwap(swap, this.#admin)
 
+    const pageCount = await pages.revokePagesOf(this.#person.ids)
     // Drop the orders before the jobs, because cancelling a job resumes the orders that wait for it.
-    const requests = (await this.#dropOrders()) + (await endRoleRequests(this.#person, this.#services))
+    const requests = (await this.#dropOrders()) + (await endCardsOf(this.#person, this.#services))
     const { cancelledCount, runningJobs } = await this.#cancelJobs()
     const ended = {
       requests,
       jobs: cancelledCount,
       schedules: (await this.#endSchedules()) + (await this.#deleteBriefs()),
       handovers: await this.#revokeHandovers(),
-      pages: await pages.revokePagesOf(this.#person.ids),
+      pages: pageCount,
       swaps: ownSwaps.length,
       approvals: await this.#withdrawApprovals(),
     }

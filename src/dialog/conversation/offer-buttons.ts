@@ -17,6 +17,7 @@ import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, asksBack, type Message, opensForm } from '../../core/message.ts'
 import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/flow/execute.ts'
+import { scheduleExpiry } from '../../orders/flow/expiry.ts'
 import { showForm } from '../../orders/form.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import { readButtonOrder, withClusterOf } from '../buttons/command-buttons.ts'
@@ -83,6 +84,7 @@ async function offerNext({ offer, ...card }: Card, clicked: Click, services: Dis
   const { language = 'en', cluster, thread } = card
   const event = { ...clicked, event: `${clicked.event} next`, at: services.now() }
   await addToHistory(event, { sentence: line, line, cluster, language, thread }, services)
+  await scheduleExpiry(answerCardKey(event, services), services)
   await services.outbox.put({
     ...card,
     key: answerCardKey(event, services),

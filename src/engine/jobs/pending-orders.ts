@@ -9,7 +9,9 @@
  * tombstone so that the monitor doesn't report it.
  */
 import type { AuditEntry } from '../../core/audit.ts'
+import type { CardReviews } from '../../core/cards/reviews.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
+import { cardReviewsKey, openCardReviews } from '../messaging/card-reviews.ts'
 import { KeyspaceStore } from '../store/keyspace-store.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
@@ -19,27 +21,29 @@ const keepForSeconds = 7 * 24 * 3600
 
 /**
  * Saves an entry if its stored version is the expected one, and returns 1 on success. The version, kind and requester
- * are also stored next to the signed (`sealed`) value so that Redis can compare them. KEYS: entry, tombstone, index.
- * ARGV: expectedVersion, newVersion, sealed, ttlSeconds, kind, requester, card, expiresAt.
+ * are also stored next to the signed (`sealed`) value so that Redis can compare them. KEYS: entry, tombstone, index,
+ * reviews. ARGV: expectedVersion, newVersion, sealed, ttlSeconds, kind, requester, card, expiresAt.
  */
 const saveScript = `
 local version = redis.call('HGET', KEYS[1], 'version') or '0'
 if version ~= ARGV[1] then return 0 end
 redis.call('HSET', KEYS[1], 'version', ARGV[2], 'sealed', ARGV[3], 'kind', ARGV[5], 'requester', ARGV[6])
 redis.call('ZADD', KEYS[3], ARGV[8], ARGV[7])
+redis.call('ZADD', KEYS[4], math.ceil(ARGV[8]) + 1, ARGV[7])
 redis.call('EXPIRE', KEYS[1], ARGV[4])
 redis.call('DEL', KEYS[2])
 return 1`
 
 /**
  * Replaces an entry with a tombstone if its stored version is the expected one, and returns 1 on success. Also stores
- * the decision, unless that is an empty string. KEYS: entry, decision, tombstone. ARGV: version, decision,
- * decisionTtlSeconds, tombstone, tombstoneTtlMs.
+ * the decision, unless that is an empty string. KEYS: entry, decision, tombstone, reviews. ARGV: version, decision,
+ * decisionTtlSeconds, tombstone, tombstoneTtlMs, card.
  */
 const removeScript = `
 if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then return 0 end
 if ARGV[2] ~= '' then redis.call('SET', KEYS[2], ARGV[2], 'EX', ARGV[3]) end
 redis.call('SET', KEYS[3], ARGV[4], 'PX', ARGV[5])
+redis.call('ZREM', KEYS[4], ARGV[6])
 return redis.call('DEL', KEYS[1])`
 
 /**
@@ -82,6 +86,7 @@ export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>):
   (kind === 'rejected' || kind === 'dropped') && job !== undefined ? toEndedOrderId(job) : undefined
 
 export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
+  readonly reviews: CardReviews
   readonly #track: TrackRecord
   readonly #hasEnded: (id: string) => Promise<boolean>
 
@@ -91,6 +96,7 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
    */
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, hasEnded = async (_id: string) => false) {
     super(redis, prefix, recordCrypto)
+    this.reviews = openCardReviews(redis, prefix)
     this.#hasEnded = hasEnded
     this.#track = recordCrypto.monitor.register('pending-order', (id) => this.#readRevision(id))
   }
@@ -134,7 +140,7 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
     const sealed = this.recordCrypto.wrap('pending', order.card, pending)
 
     const values = [version - 1, version, sealed, keepForSeconds, kind, order.requester, order.card, expiresAt]
-    const keys = [this.#key(order.card), this.#tombstoneKey(order.card), this.#indexKey()]
+    const keys = [this.#key(order.card), this.#tombstoneKey(order.card), this.#indexKey(), cardReviewsKey(this.prefix)]
     const isSaved = (await this.redis.eval(saveScript, keys.length, ...keys, ...values)) === 1
     if (isSaved) this.#track(questionId(pending), openState)
     return isSaved
@@ -145,8 +151,8 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
     const sealed = decision === undefined ? '' : this.recordCrypto.wrap('decision', card, decision)
     const tombstone = this.recordCrypto.wrap('tombstone', this.#tombstoneKey(card), true)
 
-    const keys = [this.#key(card), this.#decisionKey(card), this.#tombstoneKey(card)]
-    const values = [pending.version, sealed, keepForSeconds, tombstone, monitorForMs]
+    const keys = [this.#key(card), this.#decisionKey(card), this.#tombstoneKey(card), cardReviewsKey(this.prefix)]
+    const values = [pending.version, sealed, keepForSeconds, tombstone, monitorForMs, card]
     const isRemoved = (await this.redis.eval(removeScript, keys.length, ...keys, ...values)) === 1
     if (isRemoved) this.#track(questionId(pending), closedState)
     return isRemoved

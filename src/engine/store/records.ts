@@ -65,7 +65,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   },
   arrival: defineRecord({ card: text, identity: text, subjects: object, guests: z.array(text) }),
   paste: defineRecord({ cards: z.array(text) }),
-  decision: defineRecord({ by: text, at: number }),
+  decision: defineRecord({ by: text.optional(), at: number }),
   record: defineRecord({
     ...order,
     id: text,
@@ -173,6 +173,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'page-notification': defineRecord({ how: text, to: text, result: text }),
   'page-ack': defineRecord({ via: text, atMs: number }),
   'page-outcome': defineRecord({ outcome: text }),
+  'page-role-request': { schema: text },
 
   // Users, roles and the on-call rotation that were set up from the chat.
   team: defineRecord({

@@ -16,11 +16,13 @@ import type { Message, State, Target } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { StoredCard } from '../../engine/messaging/card-store.ts'
+import type { ThreadNote } from '../../orders/alerts.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { describeRequest } from '../../orders/request.ts'
 import type { AlertThreads } from './cards/alert-threads.ts'
 import { cardKey } from './cards/post-incident.ts'
+import type { Incident } from './incidents.ts'
 
 interface Options extends Pick<DispatchServices, 'catalogue' | 'channels' | 'outbox'> {
   threads: Pick<AlertThreads, 'incidentOfChange'>
@@ -108,6 +110,19 @@ export class ChangeTraces {
       const place = { key: trace.key, target: channel, thread: trace.thread!, audience: trace.audience }
       // The outbox drops an update with a lower `stage`, so an older version of the card can't overwrite a newer one.
       await outbox.put({ ...place, message: updatedMessage, language, stage: version })
+    }
+  }
+
+  /** Posts or updates a note in the incident's threads, such as the outcome of a request to an admin. */
+  async showNote({ id, cluster }: Incident, { key, stage, write, shownOn }: ThreadNote): Promise<void> {
+    const { channels, outbox } = this.#options
+    for (const target of channels.posts(cluster)) {
+      const thread = cardKey(id, target)
+      if (shownOn.some((card) => card.target === target && card.thread === thread)) continue
+
+      const language = channels.languageOf(target) ?? 'en'
+      const message: Message = { ...write(language), incident: id }
+      await outbox.put({ key: traceKey(key, target), target, thread, audience: { cluster }, message, language, stage })
     }
   }
 

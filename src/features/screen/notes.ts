@@ -81,7 +81,7 @@ export async function planNotes(context: CommonPlanContext<{ guest: string }>): 
   const { args, proxmox, services, cluster, channel, path, caller, signal } = context
   if (!mayReadNotes(caller)) {
     const { none } = context.strings.common
-    const who = services.access.whoMay('operator', { cluster, channel }).join(', ') || none
+    const who = services.access.joinNames(services.access.whoMay('operator', { cluster, channel })) || none
     throw new UserError('not-allowed', {
       command: `${path} notes:true`,
       needs: 'operator',

@@ -6,16 +6,17 @@
  * it. So the asker gains no permissions, and a risky change still needs its confirmation and approvals.
  *
  * During an incident, the "Ask" button also pages one holder of the role. page-for-role.ts decides when and whom.
+ * role-request.ts follows a request to its end.
  */
 
 import { answerCardKey, originalCard } from '../../core/cards/card-keys.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
-import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import type { Card } from '../../core/cards/outbox.ts'
 import { directTargetOf, isDirectMessage, type Speaker } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
-import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
+import type { Action, ActionId, Message, Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { any, type Identity, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
@@ -31,37 +32,28 @@ import { toCommandScope } from '../rights.ts'
 import { executeLine, executeOrder } from './execute.ts'
 import { askLabels, findRolePage, type RolePage, toAskAction, type Wish } from './page-for-role.ts'
 import { reserveRequest } from './request-slots.ts'
+import { findOpenRoleRequest, reviewRoleRequest, showRoleRequest } from './role-request.ts'
+import { describeRoleRequest, type RoleRequest, takeAction } from './role-request-cards.ts'
 
 const texts = defineTexts({
   en: {
-    request: '{asker} asks for help: {summary}',
-    requestText: 'For {who}: this needs the role {role}. It runs in your name, and a risky change asks you first.',
-    run: 'Run this command',
-    taken: '{who} has taken the request of {asker}',
     here: 'Your request for {who} goes to this channel',
     elsewhere: 'Your request for {who} goes to {channel}',
     direct: 'Your request goes to {who} as a direct message',
     repeated: 'You have already asked for this, so nobody is asked again',
     urgent: 'If it is urgent, call them too.',
     silent: 'It notifies nobody. If it is urgent, call them too.',
-    pageReason: 'I need the role {role} for: {line}. My request is in the channel.',
-    pageReasonDirect: 'I need the role {role} for: {line}. My request went to {who} as a direct message.',
+    pageReason: 'Please run: {line}',
     notPaged: 'No page was sent to {person}, who may have been paged too often just now. If it is urgent, call them.',
   },
   es: {
-    request: '{asker} pide ayuda: {summary}',
-    requestText:
-      'Para {who}: esto necesita el rol {role}. Se ejecuta a tu nombre, y un cambio riesgoso te pregunta antes.',
-    run: 'Ejecutar este comando',
-    taken: '{who} tomó la solicitud de {asker}',
     here: 'Tu solicitud para {who} va a este canal',
     elsewhere: 'Tu solicitud para {who} va a {channel}',
     direct: 'Tu solicitud va a {who} como mensaje directo',
     repeated: 'Ya pediste esto, así que no se vuelve a pedir',
     urgent: 'Si es urgente, llama también por teléfono.',
     silent: 'No genera ninguna notificación. Si es urgente, llama también por teléfono.',
-    pageReason: 'Necesito el rol {role} para: {line}. Mi solicitud está en el canal.',
-    pageReasonDirect: 'Necesito el rol {role} para: {line}. Mi solicitud fue a {who} como mensaje directo.',
+    pageReason: 'Por favor, ejecuta: {line}',
     notPaged:
       'No se avisó a {person}, que quizá acaba de recibir demasiados avisos. Si es urgente, llama por teléfono.',
   },
@@ -70,12 +62,9 @@ const texts = defineTexts({
 /** The longest command that can be requested. We never truncate it, so that nobody runs a part they haven't seen. */
 const maxLineLength = 300
 /** How many of the role's holders a request lists by name. */
-const maxNamedCount = 5
+const maxNamedCount = 3
 /** How much of the command a page quotes, since the page's whole reason is limited to 300 characters. */
 const maxPagedLineLength = 120
-
-/** The action ID of the "Run this command" button on a request. */
-const takeAction = runAction('ask take')
 
 /** The message or click that was rejected. For a click, `thread` is the key of the card with the button. */
 interface Attempt extends Conversation {
@@ -109,7 +98,10 @@ export async function withAskButton(
   const label = labels[role]
   // If a click was rejected, reuse its card's timestamp, so that the request refers to the same guests.
   const clickedCard = action && (await services.outbox.find(thread))
-  const message: Message = { ...refusal.message, actions: [{ id: toAskAction(role), label, line, style: 'primary' }] }
+  // Without `offeredTo`, a chat would hide the button from everybody who lacks the role of its command.
+  const offeredTo = { user: attempt.identity, role: 'viewer' } as const
+  const button: Action = { id: toAskAction(role), label, line, style: 'primary', offeredTo }
+  const message: Message = { ...refusal.message, actions: [button] }
 
   const page = await bestEffort(findRolePage(wish, attempt, services), 'only a remark is lost')
   if (page) message.text ??= interpolate(labels.pages, { ask: label, person: services.access.nameOf(page.person) })
@@ -222,9 +214,15 @@ export const askClicks: CardClicks = async (clicked, locale, services) => {
   const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || line === undefined) return undefined
 
-  const take = role
-    ? () => postRequest(card, { line, role, cluster: card.cluster }, clicked, locale, services)
-    : () => runRequestedCommand(card, line, clicked, locale, services)
+  if (role) {
+    const take = () => postRequest(card, { line, role, cluster: card.cluster }, clicked, locale, services)
+    return { line, isRepeatable: true, take }
+  }
+
+  // A page carries the button too, so go on to the request's own card.
+  const request = card.roleRequest
+  if (!request) return undefined
+  const take = () => runRequestedCommand(request.card, clicked, locale, services)
   return { line, isRepeatable: true, take }
 }
 
@@ -241,69 +239,82 @@ async function postRequest(
   locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
-  const { access, catalogue, clusters, conversations, outbox } = services
-  const { language } = locale
-  const { line, cluster, role } = wish
+  const { access, alerts, conversations } = services
+  const { line } = wish
   const { identity, event } = clicked
   if (refusal.onlyTo !== undefined && !access.samePerson(identity, refusal.onlyTo))
     throw new UserError('not-yours', { who: access.nameOf(refusal.onlyTo), line })
 
-  const audience = await findAudience(wish, { identity, target: refusal.target }, services)
+  const conversation = { identity, target: refusal.target, thread: refusal.thread }
+  const audience = await findAudience(wish, conversation, services)
   if (!audience) throw new UserError('nothing-waits')
 
   // `claim` is true only for the first click, and for its redeliveries, so a repeated request isn't posted again.
-  const labels = texts[language]
-  const key = await reserveRequest(identity, line, services)
+  const labels = texts[locale.language]
+  const openCard = await findOpenRoleRequest(identity, line, services)
+  const key = openCard?.key ?? (await reserveRequest(identity, line, services))
   const isNew = await conversations.claim(`${key}.asked`, event)
-  const page = await findRolePage(wish, { identity, target: refusal.target, thread: refusal.thread }, services)
-  // Page at most once per button and per request. A request from before the incident can still page once.
-  const mustPage =
-    page !== undefined &&
-    (await conversations.claim(`${refusal.key}.paged`, event)) &&
-    (await conversations.claim(`${key}.paged`, event))
+  // Page at most once per request. A request from before the incident can still page once.
+  const page = openCard?.roleRequest?.taker ? undefined : await findRolePage(wish, conversation, services)
+  const mustPage = page !== undefined && (await conversations.claim(`${key}.paged`, event))
   if (!isNew && !mustPage)
     return answerAsker({ title: labels.repeated, state: 'info', text: labels.urgent }, refusal, clicked, services)
 
-  // Build the request and post it, unless it has been posted before.
-  const { kind, target, accounts } = audience
-  const asker = access.nameOf(identity)
-  const who = joinFirstNames(
-    accounts.map((account) => access.nameOf(account)),
-    language,
-    maxNamedCount,
-  )
-  const { summary } = readLine(line, catalogue).entry.command.text[language]
-  const message: Message = {
-    title: interpolate(labels.request, { asker, summary }),
-    state: 'waiting',
-    text: interpolate(labels.requestText, { who, role }),
-    quote: line,
-    request: { by: asker, line },
-    actions: [{ id: takeAction, label: labels.run, line, style: 'primary' }],
+  const card = openCard ?? (await draftRequestCard({ key, wish, audience, refusal }, clicked, locale, services))
+  const replyKey = answerCardKey(clicked, services)
+  const draft = card.roleRequest!
+  const request: RoleRequest = {
+    ...draft,
+    replies: [...new Set([...draft.replies, replyKey])],
+    incident: page?.incident ?? draft.incident ?? (await alerts?.incidentOfThread(conversation)),
+    // A page has the key of the reply that shows its status.
+    page: mustPage ? replyKey : draft.page,
   }
-  const seenAtSeconds =
-    refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.withoutNames(cluster ?? '')))
-  const mentions = accounts.filter((account) => canMention(account, target))
-  const card = { key, target, message, language, mentions, cluster, seenAtSeconds, stage: CardStage.waiting }
-  if (isNew) await outbox.put({ ...card, audience: { cluster, asker: identity } })
+  await showRoleRequest(card, request, services)
 
   // Reply to the asker, or send the page, whose card is then the reply.
-  const title = interpolate(labels[kind], { who, channel: target })
+  const title = interpolate(labels[audience.kind], { who: request.who, channel: audience.target })
   if (!mustPage) {
-    const text = mentions.length > 0 ? labels.urgent : labels.silent
+    const text = card.mentions?.length ? labels.urgent : labels.silent
     return answerAsker({ title, state: 'info', text }, refusal, clicked, services)
   }
 
   const shortLine = line.length > maxPagedLineLength ? `${line.slice(0, maxPagedLineLength)}…` : line
-  const reasonTemplate = kind === 'direct' ? labels.pageReasonDirect : labels.pageReason
-  const reason = interpolate(reasonTemplate, { role, line: shortLine, who })
   try {
-    await sendPage({ ...page, text: reason }, refusal, clicked, locale, services)
+    await sendPage(
+      { ...page, text: interpolate(labels.pageReason, { line: shortLine }) },
+      refusal,
+      clicked,
+      locale,
+      services,
+    )
+    await services.pages.followRoleRequest(replyKey, key)
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     const text = interpolate(labels.notPaged, { person: access.nameOf(page.person) })
     await answerAsker({ title, state: 'warning', text }, refusal, clicked, services)
   }
+}
+
+/** Builds the card of a new request, which mentions those who are asked. */
+async function draftRequestCard(
+  { key, wish, audience, refusal }: { key: string; wish: Wish; audience: Audience; refusal: Card },
+  { identity: asker }: Click,
+  { language }: Locale,
+  { access, clusters, now }: DispatchServices,
+): Promise<Omit<Card, 'message' | 'stage'>> {
+  const { line, role, cluster } = wish
+  const { target, accounts } = audience
+  const names = accounts.map((account) => access.nameOf(account))
+  const who = joinFirstNames(names, language, maxNamedCount)
+  const askerName = access.nameOf(asker)
+  const roleRequest: RoleRequest = { card: key, line, role, asker, askerName, who, askedAtMs: now(), replies: [] }
+
+  const message = describeRoleRequest(roleRequest, language)
+  const seenAtSeconds =
+    refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.withoutNames(cluster ?? '')))
+  const mentions = accounts.filter((account) => canMention(account, target))
+  return { key, target, language, mentions, cluster, seenAtSeconds, roleRequest, audience: { cluster, asker } }
 }
 
 /** Runs the `page` command as the asker, so that its role check, rate limits and audit trail apply. */
@@ -342,13 +353,19 @@ async function answerAsker(message: Message, refusal: Card, clicked: Click, serv
  * takes effect. A second click must not add another 10 GB to a disk, for example.
  */
 async function runRequestedCommand(
-  card: Card,
-  line: string,
+  key: string,
   clicked: Click,
   locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
   const { access, conversations, outbox } = services
+  // The request may be over without the loop having noticed yet.
+  await reviewRoleRequest(key, services)
+  const card = await outbox.find(key)
+  const request = card?.roleRequest
+  if (!card || !request) throw new UserError('nothing-waits')
+
+  const { line } = request
   // Check the role before claiming the request, so that a user without the role can't block those who have it.
   await readOrder({ ...clicked, text: line }, locale, services)
   if (!(await conversations.claim(card.key, clicked.event))) throw new UserError('nothing-waits')
@@ -362,10 +379,6 @@ async function runRequestedCommand(
     throw error
   }
 
-  const request = card.message.request!
-  const title = interpolate(texts[card.language ?? 'en'].taken, {
-    who: access.nameOf(clicked.identity),
-    asker: request.by,
-  })
-  await outbox.put({ ...card, message: { title, state: 'info', request }, stage: CardStage.decided })
+  const taker = { name: access.nameOf(clicked.identity), card: answerCardKey(clicked, services) }
+  await showRoleRequest(card, { ...request, taker }, services)
 }

@@ -25,9 +25,9 @@ import {
   closeCards,
   closeRequestsInOtherChannels,
   mayDecideAlone,
+  nameApprovers,
   needsTypedName,
   openApproval,
-  possibleApprovers,
 } from '../approvals.ts'
 import { carryOutPlan } from '../carry-out.ts'
 import type { Click, DispatchServices } from '../events.ts'
@@ -194,7 +194,7 @@ class ValidClick {
     if (isFirstConfirmation) return askForApproval(this.#pending, this.#plan, this.#services)
 
     if (!mayDecideAlone(order, this.#services)) {
-      const who = possibleApprovers(order, this.#services).join(', ')
+      const who = nameApprovers(order, this.#services)
       throw new UserError('solo-no-more', { who, line: order.line })
     }
     if (this.#services.now() < solo.from) {

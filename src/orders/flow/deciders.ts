@@ -2,7 +2,7 @@
  * Checks who may click the buttons of a pending order, which is waiting for a form, a confirmation, an approval or
  * other work.
  *
- * Everyone in the channel sees the same buttons, so we check every click against the user's current role. An approval
+ * In Slack and Discord, everyone sees the same buttons. So we check every click against the user's current role. An approval
  * must come from a second person. Two accounts on different chat platforms only count as two people if Quorum knows who
  * owns them.
  */
@@ -78,7 +78,7 @@ function requireAnotherPerson(approver: Identity, order: Order, services: Dispat
   const { access, catalogue, strings } = services
 
   if (access.samePerson(approver, order.requester)) {
-    const who = nameApprovers(order, services).join(', ') || strings[order.language].common.none
+    const who = nameApprovers(order, services) || strings[order.language].common.none
     throw new UserError('own-approval', { role: catalogue.commandAt(order.path).role, who })
   }
 

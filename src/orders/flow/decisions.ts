@@ -23,6 +23,7 @@ import { runWithoutQuestion } from '../waiting/wait-clicks.ts'
 import { confirmOrApprove } from './confirm-or-approve.ts'
 import { checkDecider } from './deciders.ts'
 import { followPlan, planOrWait } from './execute.ts'
+import { expireOrder } from './expiry.ts'
 import { withOrderLock } from './order-lock.ts'
 
 /** The buttons that end an order without running it. */
@@ -72,12 +73,7 @@ async function requireStillOpen(pending: PendingOrder, services: DispatchService
   if (!services.catalogue.get(order.path)) throw new UserError('nothing-waits')
   if (services.now() <= pending.expiresAt) return
 
-  const isFirstClick = await services.pendingOrders.remove(pending)
-  if (isFirstClick) {
-    await auditOrder('expired', order, services)
-    const title = formatLineAsTitle(order)
-    await closeCards(pending, services, ({ common }) => ({ title, state: 'warning', text: common.expiredText }))
-  }
+  await expireOrder(pending, services)
   throw new UserError('expired', { line: order.line })
 }
 

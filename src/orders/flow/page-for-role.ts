@@ -20,14 +20,14 @@ export const askLabels = defineTexts({
     viewer: 'Ask a colleague',
     operator: 'Ask an operator',
     admin: 'Ask an admin',
-    withStep: '{ask}: {step}',
+    needsRole: '“{step}” needs the role {role}.',
     pages: 'An incident is open, so "{ask}" pages {person}.',
   },
   es: {
     viewer: 'Pedir a un colega',
     operator: 'Pedir a un operador',
     admin: 'Pedir a un administrador',
-    withStep: '{ask}: {step}',
+    needsRole: '«{step}» necesita el rol {role}.',
     pages: 'Hay un incidente abierto, así que «{ask}» le envía un aviso a {person}.',
   },
 })
@@ -122,24 +122,35 @@ async function findHolder(
 }
 
 /**
- * During an incident, adds an "Ask an admin" button to a reply whose first button needs a role that the requester
+ * During an incident, replaces a reply's first button with "Ask an admin" if it needs a role that the requester
  * doesn't have. This saves them from clicking that button only to be rejected.
  */
 export async function withPageButton(answer: Message, order: Order, services: DispatchServices): Promise<Message> {
   const [firstAction, ...otherActions] = answer.actions ?? []
   if (!firstAction) return answer
 
-  const button = await bestEffort(createPageButton(firstAction, order, services), 'only a button is lost')
-  return button ? { ...answer, actions: [firstAction, button, ...otherActions] } : answer
+  const wish = await bestEffort(findWishToPage(firstAction, order, services), 'only a button is lost')
+  if (!wish) return answer
+
+  const { line, role } = wish
+  const labels = askLabels[order.language]
+  const button: Action = {
+    id: toAskAction(role),
+    label: labels[role],
+    line,
+    style: 'primary',
+    offeredTo: { role: 'operator', below: role },
+  }
+  const remark = interpolate(labels.needsRole, { step: firstAction.label, role })
+  return { ...answer, text: `${answer.text ?? ''}\n${remark}`.trim(), actions: [button, ...otherActions] }
 }
 
 /**
- * Returns the "Ask" button for `step`, or `undefined` unless the requester lacks its role and asking would page
- * someone.
+ * Returns what to request for `step`, or `undefined` unless the requester lacks its role and asking would page someone.
  */
-async function createPageButton(step: Action, order: Order, services: DispatchServices): Promise<Action | undefined> {
+async function findWishToPage(step: Action, order: Order, services: DispatchServices): Promise<Wish | undefined> {
   const { access, catalogue, clusterNames } = services
-  const { cluster, language, requester: identity, target, thread } = order
+  const { cluster, requester: identity, target, thread } = order
   if (step.line === undefined || opensForm(step.id) || cluster === '') return undefined
 
   const command = tryReadLine(step.line, catalogue)?.entry.command
@@ -149,8 +160,6 @@ async function createPageButton(step: Action, order: Order, services: DispatchSe
 
   const needsCluster = clusterNames.length > 1 && !/\bcluster:/.test(step.line)
   const line = needsCluster ? `${step.line} cluster:${cluster}` : step.line
-  if (!(await findRolePage({ line, cluster, role }, { identity, target, thread }, services))) return undefined
-
-  const labels = askLabels[language]
-  return { id: toAskAction(role), label: interpolate(labels.withStep, { ask: labels[role], step: step.label }), line }
+  const wish = { line, cluster, role }
+  return (await findRolePage(wish, { identity, target, thread }, services)) && wish
 }

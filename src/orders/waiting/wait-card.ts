@@ -3,6 +3,7 @@
  * confirmation or approval), this file also lists the waiting orders on the question's card.
  */
 
+import { CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import type { UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
@@ -13,7 +14,7 @@ import { spellLine } from '../../syntax/spell-line.ts'
 import type { DispatchServices } from '../events.ts'
 import { agreementField, shortTitle } from '../order-card.ts'
 import { describeRequest, hideOthersArguments } from '../request.ts'
-import type { OrderOutcome } from './order-outcome.ts'
+import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 
 const texts = defineTexts({
   en: {
@@ -38,6 +39,8 @@ const texts = defineTexts({
 
 /** The most dependencies that a waiting order's card lists. */
 const maxListedDependencies = 3
+/** With "Run now" and Cancel, this makes four buttons. */
+const maxCancelJobButtons = 2
 /** The most waiting commands that a question's card lists. */
 const maxHeldLines = 10
 
@@ -79,9 +82,10 @@ export function buildWaitingCard(
   }
 
   const cancel: Action = { id: 'cancel', label: strings.actions.cancel }
-  const unblockButtons = listCancelJobButtons(order, awaited, services).slice(0, maxListedDependencies)
+  const unblockButtons = listCancelJobButtons(order, awaited, services).slice(0, maxCancelJobButtons)
   // Offer "Run now" only if an unanswered question is holding the order up.
-  if (heldBy.length > 0) unblockButtons.push({ id: runNowAction, label: localized.runNow })
+  if (heldBy.length > 0)
+    unblockButtons.push({ id: runNowAction, label: localized.runNow, offeredTo: { user: order.requester } })
 
   const message: Message = {
     title: interpolate(localized.title, { line: shortTitle(describeRequest(order).line) }),
@@ -97,6 +101,32 @@ export function buildWaitingCard(
   const job = findComingJobId(order, services)
   if (job !== undefined) message.job = job
   return message
+}
+
+/** Returns the keys of the work that a waiting order's card should list, given the work that has ended. */
+export function listShownWork({ waitsFor = [], heldBy = [] }: PendingOrder, ended: readonly OrderOutcome[]): string[] {
+  const others = waitsFor.filter((key) => !heldBy.includes(key) && !ended.some(({ card }) => card === key))
+  return [...others, ...heldBy].slice(-maxListedDependencies)
+}
+
+/** Replaces the work that a waiting order's card lists with that of these cards. */
+export async function showAwaitedWork(
+  { order }: PendingOrder,
+  keys: readonly string[],
+  services: DispatchServices,
+): Promise<void> {
+  const { outbox } = services
+  const card = await outbox.find(order.card)
+  if (card?.message.state !== 'queued' || card.stage !== stageOf(order, CardStage.waiting)) return
+
+  const { waitsFor, waitsForAnswer } = texts[order.language]
+  const awaited = await hideOthersArguments(await readOutcomes(keys, services), order, services)
+  const otherFields = (card.message.fields ?? []).filter(({ name }) => name !== waitsFor && name !== waitsForAnswer)
+  const fields = [...awaited.map((outcome) => linkField(outcome, order)), ...otherFields]
+  if (JSON.stringify(fields) === JSON.stringify(card.message.fields)) return
+
+  // Only write if the card is unchanged, because the order may have been resumed since we read it.
+  await outbox.put({ ...card, message: { ...card.message, fields } }, { ifVersion: card.version })
 }
 
 function linkField({ line, link, isDirect, isQuestion }: OrderOutcome, { language, target }: Order): Field {

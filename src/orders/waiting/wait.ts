@@ -25,7 +25,7 @@ import { hideOthersArguments } from '../request.ts'
 import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
 import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
-import { buildWaitingCard, isStopCommand, showHeldLines } from './wait-card.ts'
+import { buildWaitingCard, isStopCommand, listShownWork, showAwaitedWork, showHeldLines } from './wait-card.ts'
 
 /**
  * How long an order may wait. This is as long as a job may wait in the queue, because backups and migrations can take
@@ -200,6 +200,22 @@ export function watchWaitingOrders(
   // The questions that had waiting orders in the previous iteration. We read them once more so that we can clear a
   // question's list after its last waiting order is gone.
   let listedQuestions: string[] = []
+  // What we last listed on each waiting order's card, so that a card is only read when its list has changed.
+  let shownWorkByCard = new Map<string, string>()
+
+  /** Takes the work that has ended off the card of an order that goes on waiting, and notes the list in `shownWork`. */
+  async function dropEndedWork(
+    pending: PendingOrder,
+    awaited: readonly OrderOutcome[],
+    shownWork: Map<string, string>,
+  ): Promise<void> {
+    const ended = awaited.filter(({ state }) => state !== 'open')
+    if (ended.length === 0) return
+
+    const keys = listShownWork(pending, ended)
+    if (shownWorkByCard.get(pending.order.card) !== keys.join()) await showAwaitedWork(pending, keys, services)
+    shownWork.set(pending.order.card, keys.join())
+  }
 
   return async () => {
     const waiting = await services.pendingOrders.listWaiting()
@@ -216,9 +232,13 @@ export function watchWaitingOrders(
     // Resume the orders whose wait is over. One that is already being executed needs no event, but still holds back the
     // orders that must be planned after it.
     const released: PendingOrder[] = []
+    const shownWork = new Map<string, string>()
     for (const pending of waiting) {
       const awaited = outcomes.filter(({ card }) => pending.waitsFor?.includes(card))
-      if (!isWaitOver(pending, awaited, pendingByCard, services)) continue
+      if (!isWaitOver(pending, awaited, pendingByCard, services)) {
+        await dropEndedWork(pending, awaited, shownWork)
+        continue
+      }
       if (released.some((earlier) => isPlannedFirst(earlier, pending))) continue
 
       released.push(pending)
@@ -231,6 +251,7 @@ export function watchWaitingOrders(
       await showHeldLines(question, held, services)
     }
     listedQuestions = holdingQuestions
+    shownWorkByCard = shownWork
   }
 }
 

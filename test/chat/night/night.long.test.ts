@@ -111,7 +111,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
       () => chat.fillIn('ana', 'vm delete', { guest: '103' }),
       /\[Confirm\]/,
     )
-    expect(question.text).toContain('ana must confirm')
+    expect(question.text).toContain('Expires in 15 min.')
     await question.press('ana', 'Confirm')
     const approval = await waitFor(() => chat.channel('branch'), /old1.*\[Approve\]/s)
     await waitFor(thread, /ana, in a direct message: .*vm delete guest:103.*Waiting: /s)

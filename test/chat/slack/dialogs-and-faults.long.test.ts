@@ -219,7 +219,7 @@ describe('decisions', () => {
   test('a team of one is mentioned when its wait is over, by a bot that was restarted meanwhile', async () => {
     const { bot, startBot } = await open(alone('3s'), { withWorker: false })
     await slack.slash('/pve', 'team add web:rosa operator', luis)
-    const card = await cardWith(slack, 'ops', 'must confirm')
+    const card = await cardWith(slack, 'ops', 'Expires in')
     await slack.click({ user: 'luis', target: card, actionId: 'confirm:' })
     await cardWith(slack, 'ops', 'a second time')
     await bot.close()

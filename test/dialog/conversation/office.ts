@@ -86,6 +86,7 @@ export function alertAbout({ services, sim }: CommandHarness, vmid: number): str
     listPeopleOnCall: async () => [],
     isResponder: async () => true,
     traceChange: async () => {},
+    showInThread: async () => {},
   }
   return cardKey('i-crash1', 'web:general')
 }

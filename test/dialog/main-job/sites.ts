@@ -101,6 +101,7 @@ async function loseFirstNode({ sim: { cluster }, incidents, services }: CommandH
     listPeopleOnCall: async () => [],
     isResponder: async () => true,
     traceChange: async () => {},
+    showInThread: async () => {},
   }
   return cardKey(incidentId, 'web:general')
 }

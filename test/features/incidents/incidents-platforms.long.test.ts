@@ -253,7 +253,9 @@ test('a viewer on Slack or Discord asks an operator, who is mentioned and takes 
   const request = await cardWith(slack, 'ops', 'asked1')
   expect(JSON.stringify(request)).toContain(`<@${slack.users.ana}>`)
   await slack.click({ user: 'ana', target: request, actionId: 'run.ask.take' })
-  await slack.until(() => slack.messages('ops').some((message) => /ana (?:has taken|tomó)/.test(read(message))))
+  await slack.until(() =>
+    slack.messages('ops').some((message) => /ana (?:has taken|tomó|ran|ejecutó)/.test(read(message))),
+  )
 
   await discord.slash('vm create', { name: 'asked2' }, { user: 'eva', channel: 'ops' })
   const hasButton = (id: string) => (message: { components: unknown }) =>

@@ -45,6 +45,10 @@ export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAl
       listPeopleOnCall: () => listOncall(services),
       isResponder: (person, cluster) => isResponder(person, cluster, services),
       traceChange: (order) => traces.begin(order),
+      async showInThread(id, note) {
+        const incident = await services.incidents.get(id)
+        if (incident) await traces.showNote(incident, note)
+      },
     },
     withTraces(sender: ChatSender): ChatSender {
       const post = sender.post.bind(sender)

@@ -95,7 +95,7 @@ function assertAdmin({ caller, cluster, channel, path, strings, services }: Cont
   // have lost the role by then.
   if (caller.role !== 'admin') {
     const { none } = strings.common
-    const who = services.access.whoMay('admin', { cluster, channel }).join(', ') || none
+    const who = services.access.joinNames(services.access.whoMay('admin', { cluster, channel })) || none
     throw new UserError('not-allowed', { command: path, needs: 'admin', have: caller.role ?? none, who })
   }
 }

@@ -72,11 +72,15 @@ const cardStates: Record<HandoverOutcome | 'pending', State> = {
   resolved: 'info',
 }
 
+/** Returns the handover's stage. Only an ordinary page has the outcome `expired`. */
+const getStage = (outcome: PageState['outcome']): HandoverOutcome | 'pending' =>
+  outcome === undefined || outcome === 'expired' ? 'pending' : outcome
+
 /** Builds the title and state of the sender's status message, plus an explanation while the handover is pending. */
 export function headStatusCard({ request, outcome }: PageState, language: Language): Message {
   const texts = handoverTexts[language]
   const values = { person: request.personName }
-  const stage = outcome ?? 'pending'
+  const stage = getStage(outcome)
 
   const head: Message = { title: interpolate(texts.toSender[stage], values), state: cardStates[stage] }
   if (stage === 'pending') head.text = interpolate(texts.staysYours, values)
@@ -86,7 +90,7 @@ export function headStatusCard({ request, outcome }: PageState, language: Langua
 /** Builds the title and state of the colleague's message, plus the Accept button while the handover is pending. */
 export function headDirectMessage({ request, outcome }: PageState, language: Language): Message {
   const texts = handoverTexts[language]
-  const stage = outcome ?? 'pending'
+  const stage = getStage(outcome)
   const actions: Action[] = stage === 'pending' ? [{ id: 'ack', label: texts.accept, style: 'primary' }] : []
   return { title: interpolate(texts.toColleague[stage], { who: request.byName }), state: cardStates[stage], actions }
 }

@@ -9,6 +9,7 @@ import { defineTexts, defineTranslation, interpolate, type Language } from '../.
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../../../core/message.ts'
 import type { Strings } from '../../../../core/ports.ts'
 import { formatDuration } from '../../../../core/time.ts'
+import { awaitsTaker, describePagedRequest, type RoleRequest } from '../../../../orders/flow/role-request-cards.ts'
 import { notificationText } from '../../cards/incident-lines.ts'
 import type { Notification } from '../../incidents.ts'
 import { serviceNames } from '../push/describe-push.ts'
@@ -21,6 +22,9 @@ const en = {
   acknowledged: '{person} acknowledged the page',
   failed: '{person} could not be paged',
   revoked: 'Page from {who} to {person} ended: one of them was removed from the team',
+  resolved: 'Page from {who} to {person} ended: the incident is resolved',
+  expired: 'Page from {who} to {person} expired: not acknowledged within an hour',
+  runInChat: 'To run it, press the button in the chat.',
   failedText: 'Call {person} by phone, or page somebody else.',
   others: 'Who else is on call',
   button: 'Acknowledged after {time}, in the direct message.',
@@ -41,6 +45,9 @@ const es = defineTranslation(en, {
   acknowledged: '{person} reconoció el aviso',
   failed: 'No se pudo avisar a {person}',
   revoked: 'El aviso de {who} a {person} terminó: se quitó del equipo a una de las dos personas',
+  resolved: 'El aviso de {who} a {person} terminó: el incidente está resuelto',
+  expired: 'El aviso de {who} a {person} venció: no se reconoció en una hora',
+  runInChat: 'Para ejecutarlo, presiona el botón en el chat.',
   failedText: 'Llama a {person} por teléfono, o avisa a otra persona.',
   others: 'Quién más está de guardia',
   button: 'Lo reconoció en {time}, en el mensaje directo.',
@@ -71,6 +78,13 @@ type NotifyMethod = Exclude<Notification['how'], 'pager'>
  * waiting or undeliverable.
  */
 export function writeStatusCard(page: PageState, context: RenderContext): Message {
+  const { byName, personName, isHandover } = page.request
+  // The card has the reason as a field, so its command line leaves it out.
+  const line = isHandover ? `page ${personName} handover:true` : `page ${personName}`
+  return { ...describeStatus(page, context), request: { by: byName, line } }
+}
+
+function describeStatus(page: PageState, context: RenderContext): Message {
   const { request, ack } = page
   const strings = texts[context.language]
   const person = request.personName
@@ -95,7 +109,7 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
     return { title: interpolate(strings.acknowledged, { person }), state: 'ok', text, fields }
   }
 
-  if (page.outcome) return { ...headRevokedPage(request, context.language), fields }
+  if (page.outcome) return { ...headEndedPage(page, context.language), fields }
   if (!hasFailed) return { title: interpolate(strings.waiting, { person }), state: 'waiting', fields }
 
   return {
@@ -107,9 +121,11 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
   }
 }
 
-/** Builds the title and state of an ordinary page that `team remove` has ended. */
-function headRevokedPage({ byName: who, personName: person }: PageRequest, language: Language): Message {
-  return { title: interpolate(texts[language].revoked, { who, person }), state: 'warning' }
+/** Builds the title and state of an ordinary page that has ended without an acknowledgement. */
+function headEndedPage({ request, outcome }: PageState, language: Language): Message {
+  const reason = outcome === 'revoked' || outcome === 'resolved' ? outcome : 'expired'
+  const title = interpolate(texts[language][reason], { who: request.byName, person: request.personName })
+  return { title, state: reason === 'resolved' ? 'info' : 'warning' }
 }
 
 /**
@@ -133,8 +149,15 @@ function describeUnconfirmed(method: NotifyMethod, to: string, { language, strin
 const quoteReason = ({ text }: PageRequest, language: Language): string | undefined =>
   text === undefined ? undefined : interpolate(texts[language].quoted, { text })
 
-/** Builds the recipient's direct message. It has an Acknowledge or Accept button while an answer is expected. */
-export function writeDirectMessage(page: PageState, { language, strings }: RenderContext): Message {
+/**
+ * Builds the recipient's direct message. It has an Acknowledge or Accept button while an answer is expected.
+ * @param roleRequest the request that sent the page, which is then shown with its own button
+ */
+export function writeDirectMessage(
+  page: PageState,
+  { language, strings }: RenderContext,
+  roleRequest?: RoleRequest,
+): Message {
   const { request, ack } = page
   const { byName: who, incident } = request
   const labels = texts[language]
@@ -149,7 +172,13 @@ export function writeDirectMessage(page: PageState, { language, strings }: Rende
     return { ...head, fields, actions: [...(head.actions ?? []), ...actions] }
   }
 
-  if (page.outcome && !ack) return { ...headRevokedPage(request, language), fields }
+  if (roleRequest) {
+    const message = describePagedRequest(roleRequest, language)
+    if (awaitsTaker(roleRequest) && !ack) actions.unshift({ id: 'ack', label: strings.actions.ack })
+    return { ...message, fields, actions: [...(message.actions ?? []), ...actions] }
+  }
+
+  if (page.outcome && !ack) return { ...headEndedPage(page, language), fields }
 
   if (!ack) actions.unshift({ id: 'ack', label: strings.actions.ack, style: 'primary' })
   return {
@@ -162,11 +191,12 @@ export function writeDirectMessage(page: PageState, { language, strings }: Rende
 }
 
 /** Builds the push notification. A page is meant to wake someone up, so it always has the highest severity. */
-export function writePushMessage(request: PageRequest, language: Language): Omit<PushMessage, 'id'> {
+export function writePushMessage({ request, roleRequest }: PageState, language: Language): Omit<PushMessage, 'id'> {
   const { byName, text, incident, isHandover } = request
   const strings = texts[language]
   const title = isHandover ? handoverTexts[language].toColleague.pending : strings.incoming
   const lines = [text ?? (isHandover ? handoverTexts[language].acceptInChat : strings.noReason)]
+  if (roleRequest !== undefined) lines.push(strings.runInChat)
   if (incident) lines.push(`${strings.incident}: ${incident.titles[language]}`)
 
   return { title: interpolate(title, { who: byName }), text: lines.join('\n'), severity: 'critical' }

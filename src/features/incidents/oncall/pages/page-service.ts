@@ -11,7 +11,7 @@
  */
 
 import type { WriteAudit } from '../../../../core/audit.ts'
-import { CardStage, type Outbox } from '../../../../core/cards/outbox.ts'
+import { type Card, CardStage, type Outbox } from '../../../../core/cards/outbox.ts'
 import { directTargetOf } from '../../../../core/direct-messages.ts'
 import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
@@ -19,6 +19,7 @@ import type { Strings } from '../../../../core/ports.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import { clockSlackMs } from '../../../../core/time.ts'
 import type { CardStore } from '../../../../engine/messaging/card-store.ts'
+import { awaitsTaker } from '../../../../orders/flow/role-request-cards.ts'
 import type { RenderContext } from '../../cards/incident-lines.ts'
 import { judgeHandover } from '../../handover.ts'
 import type { Incidents, Notification } from '../../incidents.ts'
@@ -38,6 +39,7 @@ import {
   needsAnswer,
   type PageAck,
   type PageAdmission,
+  type PageOutcome,
   type PageRequest,
   type PageState,
   type Pages,
@@ -92,7 +94,7 @@ export class PageService implements Pages {
   async acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void> {
     const { store, audit, now } = this.#options
     const page = await store.get(id)
-    if (page && !page.ack && page.outcome !== 'revoked') {
+    if (page && !page.ack && (!page.outcome || (page.request.isHandover && page.outcome !== 'revoked'))) {
       const line = `page ${page.request.personName}`
       await audit({ kind: 'acknowledged', who: ack.by, target, card: id, path: 'page', line, action: 'ack' })
       await store.addAck(id, { ...ack, atMs: now() })
@@ -106,49 +108,89 @@ export class PageService implements Pages {
     await this.#updateMessages(id)
   }
 
+  async followRoleRequest(id: string, card: string): Promise<void> {
+    const { store } = this.#options
+    // The page doesn't exist if its rate limit has rejected it.
+    if (!(await store.get(id))) return
+
+    await store.addRoleRequest(id, card)
+    await this.#recordOutcome(id)
+    await this.#updateMessages(id)
+  }
+
   async revokePagesOf(accounts: readonly Identity[]): Promise<number> {
-    const { store, now } = this.#options
+    const { store } = this.#options
     let count = 0
-    for (const id of await store.listRecent(now())) {
+    for (const id of await store.listFollowed()) {
       const page = await store.get(id)
       if (!page || page.request.isHandover || !needsAnswer(page)) continue
       const parties = [page.request.by, ...page.request.accounts]
       if (!parties.some((account) => accounts.includes(account))) continue
 
-      await store.addOutcome(id, 'revoked')
+      await store.addOutcome(page.request, 'revoked')
       await this.#updateMessages(id)
       count++
     }
     return count
   }
 
-  /** Copies a handover's outcome, such as `accepted`, from the incident to the page once there is one. */
+  /** Ends the page if what it asks for is over. */
   async #recordOutcome(id: string): Promise<void> {
-    const { store, incidents } = this.#options
+    const { store } = this.#options
     const page = await store.get(id)
-    if (!page?.request.isHandover || !page.request.incident || page.outcome) return
+    if (!page || page.outcome) return
 
-    const incident = await incidents.get(page.request.incident.id)
-    const outcome = incident ? judgeHandover(incident, id) : 'pending'
-    if (outcome !== 'pending') await store.addOutcome(id, outcome)
+    const outcome = await (page.request.isHandover ? this.#judgeHandover(page) : this.#judgePage(page))
+    if (outcome !== 'pending') await store.addOutcome(page.request, outcome)
   }
 
-  /** Continues the delivery of all recent pages. Every worker calls this once a second. */
+  async #judgeHandover({ request }: PageState): Promise<PageOutcome | 'pending'> {
+    const incident = request.incident && (await this.#options.incidents.get(request.incident.id))
+    // An incident is only deleted after it was resolved.
+    return incident ? judgeHandover(incident, request.id) : 'resolved'
+  }
+
+  async #judgePage(page: PageState): Promise<PageOutcome | 'pending'> {
+    const { incidents, now } = this.#options
+    const roleRequest = (await this.#readRequestCard(page))?.roleRequest
+    if (roleRequest) return awaitsTaker(roleRequest) ? 'pending' : 'taken'
+    if (page.ack) return 'pending'
+
+    const { incident } = page.request
+    if (incident?.isOpen && (await incidents.get(incident.id))?.state === 'resolved') return 'resolved'
+    return isRecent(page, now()) ? 'pending' : 'expired'
+  }
+
+  async #readRequestCard({ roleRequest }: PageState): Promise<Card | undefined> {
+    return roleRequest === undefined ? undefined : this.#options.cards.get(roleRequest)
+  }
+
+  /**
+   * Continues the delivery of all recent pages, and ends those that are over. Every worker calls this once a second. A
+   * page is followed for an hour, and a handover until it has ended.
+   */
   async follow(pushes: Pick<PushQueue, 'add'>): Promise<void> {
     const { store, now } = this.#options
-    for (const id of await store.listRecent(now())) {
+    for (const id of await store.listFollowed()) {
       const page = await store.get(id)
-      if (!page) continue
+      const isDeliverable = page !== undefined && isRecent(page, now())
+      if (isDeliverable) await this.#deliver(page, pushes)
 
-      const { person, services } = page.request
-      const pendingServices = services.filter((service) => !page.notifications.some(({ how }) => how === service))
-      // The page's ID is the deduplication key, so queueing the same push every second sends it only once.
-      for (const service of pendingServices) await pushes.add({ cause: { kind: 'page', id }, person, service }, id)
-
-      await this.#followDirectMessage(page)
-      if (page.request.isHandover) await this.#recordOutcome(id)
+      await this.#recordOutcome(id)
       await this.#updateMessages(id)
+
+      const isOpenHandover = page?.request.isHandover && !page.outcome
+      if (!isDeliverable && !isOpenHandover) await store.stopFollowing(id)
     }
+  }
+
+  async #deliver(page: PageState, pushes: Pick<PushQueue, 'add'>): Promise<void> {
+    const { id, person, services } = page.request
+    const pendingServices = services.filter((service) => !page.notifications.some(({ how }) => how === service))
+    // The page's ID is the deduplication key, so queueing the same push every second sends it only once.
+    for (const service of pendingServices) await pushes.add({ cause: { kind: 'page', id }, person, service }, id)
+
+    await this.#followDirectMessage(page)
   }
 
   /** Returns the callbacks through which the push queue renders this page, records results and acknowledges it. */
@@ -160,7 +202,7 @@ export class PageService implements Pages {
     const isCurrent = needsAnswer(page) && isRecent(page, now())
     return {
       isWaiting: isCurrent && (await isResponder(person, await this.#findCluster(page), directory)),
-      write: async () => writePushMessage(page.request, (await renderContextOf(person)).language),
+      write: async () => writePushMessage(page, (await renderContextOf(person)).language),
       record: (notification) => store.addNotification(id, notification).then(() => this.#updateMessages(id)),
       acknowledge: () => this.acknowledge(id, { by: identityOf(person), via: 'pushover' }, receiptTarget),
     }
@@ -206,7 +248,9 @@ export class PageService implements Pages {
       const isTried = index === 0 || (await cards.get(toPageCardKey(id, account))) !== undefined
       if (isTried) await this.#putDirectMessage(page, account)
     }
-    await this.#updateStatusCard(page)
+    // Once a role request no longer waits, it shows its own state to the sender.
+    const isReplacedByRequest = page.outcome === 'taken' && !page.request.isHandover
+    if (!isReplacedByRequest) await this.#updateStatusCard(page)
     if (page.request.isHandover) await this.#notifySender(page)
   }
 
@@ -248,14 +292,18 @@ export class PageService implements Pages {
     const { outbox, cards, renderContextOf } = this.#options
     const key = toPageCardKey(page.request.id, account)
     // Close the message of a person who has been removed too, or it would keep its buttons.
-    const closesMessage = page.outcome === 'revoked' && (await cards.get(key)) !== undefined
+    const closesMessage = page.outcome !== undefined && (await cards.get(key))?.message.state === 'waiting'
     if (!closesMessage && !(await this.#mayReceive(page, account))) return
 
     const context = await renderContextOf(page.request.person, account)
+    const requestCard = await this.#readRequestCard(page)
+    // A revoked page no longer offers the request, which may still be open to others.
+    const roleRequest = page.outcome === 'revoked' ? undefined : requestCard?.roleRequest
     await outbox.put({
       key,
       target: directTargetOf(account),
-      message: writeDirectMessage(page, context),
+      message: writeDirectMessage(page, context, roleRequest),
+      roleRequest,
       language: context.language,
       stage: getCardStage(page),
     })
@@ -263,7 +311,7 @@ export class PageService implements Pages {
 
   /**
    * Replaces the `page` command's reply with the current status. Does nothing until that reply has been stored, because
-   * we need its channel and requester.
+   * we need its channel.
    */
   async #updateStatusCard(page: PageState): Promise<void> {
     const { outbox, cards, strings } = this.#options
@@ -271,10 +319,7 @@ export class PageService implements Pages {
     if (!commandReply?.message.request) return
 
     const { key, target, thread, audience, language = 'en' } = commandReply
-    const message = {
-      ...writeStatusCard(page, { language, strings: strings[language] }),
-      request: commandReply.message.request,
-    }
+    const message = writeStatusCard(page, { language, strings: strings[language] })
     const card = { key, target, audience, language, message, stage: getCardStage(page) }
     await outbox.put(thread === undefined ? card : { ...card, thread })
   }

@@ -2,23 +2,24 @@
  * Stores pages in Redis, and rate-limits them. A page is an urgent notification that one user sends to another with the
  * `page` command.
  *
- * Each page is a hash with one signed field per fact: the request, each delivery result, the acknowledgement and, for a
- * handover, its outcome. Fields are never overwritten, so processes can't conflict and the first acknowledgement wins.
+ * Each page is a hash with one signed field per fact: the request, each delivery result, the acknowledgement, the
+ * outcome and the role request that it carries.
+ * Fields are never overwritten, so processes can't conflict and the first acknowledgement wins.
  *
  * A request whose ID is already stored is accepted again without counting against the limit, so it is safe to repeat
  * after a crash.
  */
 import type { Keyspace } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
-import type { HandoverOutcome, Notification } from '../../incidents.ts'
+import type { Notification } from '../../incidents.ts'
 import { type Alerted, addAlerted } from '../alerted.ts'
 import { keepPagesSeconds } from '../page-cards.ts'
 import {
   countFacts,
-  followForMs,
   isRecent,
   type PageAck,
   type PageAdmission,
+  type PageOutcome,
   type PageRequest,
   type PageState,
   pageLimit,
@@ -33,11 +34,11 @@ const repeatWindowMs = 60_000
  *
  * KEYS:
  * 1. the page's hash
- * 2. the sorted set of all recent pages
+ * 2. the sorted set of the pages that workers follow
  * 3. the sorted set of the recipient's recent pages, for the rate limit
  * 4. a short-lived marker for pages with the same content
  *
- * ARGV: id, sealed, atMs, limitWindowMs, limitCount, repeatWindowMs, keepSeconds, followForMs
+ * ARGV: id, sealed, atMs, limitWindowMs, limitCount, repeatWindowMs, keepSeconds
  */
 const admitScript = `
 if redis.call('EXISTS', KEYS[1]) == 1 then return {'admitted'} end
@@ -48,7 +49,6 @@ if redis.call('ZCARD', KEYS[3]) >= tonumber(ARGV[5]) then
 end
 redis.call('HSET', KEYS[1], 'request', ARGV[2])
 redis.call('EXPIRE', KEYS[1], ARGV[7])
-redis.call('ZREMRANGEBYSCORE', KEYS[2], '-inf', ARGV[3] - ARGV[8])
 redis.call('ZADD', KEYS[2], ARGV[3], ARGV[1])
 redis.call('ZADD', KEYS[3], ARGV[3], ARGV[1])
 redis.call('PEXPIRE', KEYS[3], ARGV[4])
@@ -71,18 +71,16 @@ export class PageStore {
   /** Stores a new page, unless it is a duplicate or the recipient has been paged too often. */
   async admit(request: PageRequest): Promise<PageAdmission> {
     const { redis, recordCrypto } = this.#options
-    const { id, by, person, text = '', incident, isHandover, atMs } = request
-    const content = [by, person, text, incident?.id ?? '']
-    if (isHandover) content.push('handover')
+    const { id, person, atMs } = request
     const keys = [
       this.#key(`facts:${id}`),
       this.#key('recent'),
       // `recordCrypto.name` returns a keyed hash, so the keys don't reveal the recipient or the text.
       this.#key(`times:${recordCrypto.name(person)}`),
-      this.#key(`same:${recordCrypto.name(content)}`),
+      this.#repeatKey(request),
     ]
     const sealed = recordCrypto.wrap('page-request', id, request)
-    const values = [id, sealed, atMs, limitWindowMs, pageLimit.count, repeatWindowMs, keepPagesSeconds, followForMs]
+    const values = [id, sealed, atMs, limitWindowMs, pageLimit.count, repeatWindowMs, keepPagesSeconds]
 
     const reply = await redis.eval(admitScript, keys.length, ...keys, ...values)
     const [kind, oldestAtMs] = reply as [PageAdmission['kind'], string?]
@@ -102,6 +100,7 @@ export class PageStore {
       request: sealedRequest,
       ack: sealedAck,
       outcome: sealedOutcome,
+      'role-request': sealedRoleRequest,
       ...sealedNotifications
     } = await redis.hgetall(this.#key(`facts:${id}`))
     const request = recordCrypto.unwrap<PageRequest>('page-request', id, sealedRequest)
@@ -111,8 +110,9 @@ export class PageStore {
       (sealed) => recordCrypto.unwrap<Notification>('page-notification', id, sealed) ?? [],
     )
     const ack = recordCrypto.unwrap<PageAck>('page-ack', id, sealedAck)
-    const outcome = recordCrypto.unwrap<{ outcome: HandoverOutcome }>('page-outcome', id, sealedOutcome)?.outcome
-    return { request, notifications, ack, outcome }
+    const outcome = recordCrypto.unwrap<{ outcome: PageOutcome }>('page-outcome', id, sealedOutcome)?.outcome
+    const roleRequest = recordCrypto.unwrap<string>('page-role-request', id, sealedRoleRequest)
+    return { request, notifications, ack, outcome, roleRequest }
   }
 
   /** Stores a delivery result under its `once` key, such as `person.delivered`, unless that key already has one. */
@@ -136,14 +136,32 @@ export class PageStore {
     await redis.hsetnx(this.#key(`facts:${id}`), 'ack', recordCrypto.wrap('page-ack', id, ack))
   }
 
-  async addOutcome(id: string, outcome: HandoverOutcome): Promise<void> {
+  /** Ends a page. Sending the same page again is then no accidental duplicate. */
+  async addOutcome(request: PageRequest, outcome: PageOutcome): Promise<void> {
     const { redis, recordCrypto } = this.#options
-    await redis.hsetnx(this.#key(`facts:${id}`), 'outcome', recordCrypto.wrap('page-outcome', id, { outcome }))
+    const sealed = recordCrypto.wrap('page-outcome', request.id, { outcome })
+    const isAdded = await redis.hsetnx(this.#key(`facts:${request.id}`), 'outcome', sealed)
+    if (isAdded && !request.isHandover) await redis.del(this.#repeatKey(request))
   }
 
-  /** Returns the IDs of the pages that are recent enough for workers to keep delivering them. */
-  listRecent(nowMs: number): Promise<string[]> {
-    return this.#options.redis.zrangebyscore(this.#key('recent'), nowMs - followForMs, '+inf')
+  async addRoleRequest(id: string, card: string): Promise<void> {
+    const { redis, recordCrypto } = this.#options
+    await redis.hsetnx(this.#key(`facts:${id}`), 'role-request', recordCrypto.wrap('page-role-request', id, card))
+  }
+
+  /** Returns the IDs of the pages that workers follow, until `stopFollowing`. */
+  listFollowed(): Promise<string[]> {
+    return this.#options.redis.zrange(this.#key('recent'), '0', '-1')
+  }
+
+  async stopFollowing(id: string): Promise<void> {
+    await this.#options.redis.zrem(this.#key('recent'), id)
+  }
+
+  #repeatKey({ by, person, text = '', incident, isHandover }: PageRequest): string {
+    const content = [by, person, text, incident?.id ?? '']
+    if (isHandover) content.push('handover')
+    return this.#key(`same:${this.#options.recordCrypto.name(content)}`)
   }
 
   #key = (name: string) => `${this.#options.prefix}:oncall:page:${name}`

@@ -29,7 +29,8 @@ export interface PageRequest extends Reach {
   person: string
   personName: string
   text?: string | undefined
-  incident?: { id: string; titles: Record<Language, string> } | undefined
+  /** `isOpen` is set if the incident wasn't resolved when the page was sent. The page then ends with it. */
+  incident?: { id: string; titles: Record<Language, string>; isOpen?: boolean } | undefined
   /** Set if the page asks the recipient to take over `incident`. */
   isHandover?: true | undefined
   atMs: number
@@ -48,15 +49,23 @@ export interface PageState {
   notifications: Notification[]
   ack?: PageAck | undefined
   /**
-   * How the handover ended, if this page is one. Acknowledging in Pushover only silences the phone, and doesn't accept
-   * the handover. An ordinary page can only have the outcome `revoked`.
+   * How a handover ended, or why an ordinary page no longer waits for its acknowledgement. Acknowledging in Pushover
+   * only silences the phone, and doesn't accept a handover.
    */
-  outcome?: HandoverOutcome | undefined
+  outcome?: PageOutcome | undefined
+  /** The key of the request's card, if "Ask an admin" sent this page. */
+  roleRequest?: string | undefined
 }
 
+/**
+ * An ordinary page can be `revoked`, `resolved` or `expired`. It is `taken` once its role request has been taken or has
+ * ended. A handover doesn't expire.
+ */
+export type PageOutcome = HandoverOutcome | 'expired'
+
 /** Counts what has been recorded about a page. Facts are only ever added, so this works as a version number. */
-export const countFacts = ({ notifications, ack, outcome }: PageState): number =>
-  notifications.length + (ack ? 1 : 0) + (outcome ? 1 : 0)
+export const countFacts = ({ notifications, ack, outcome, roleRequest }: PageState): number =>
+  notifications.length + [ack, outcome, roleRequest].filter(Boolean).length
 
 export const needsAnswer = ({ ack, outcome }: PageState): boolean => ack === undefined && outcome === undefined
 
@@ -64,8 +73,8 @@ export const needsAnswer = ({ ack, outcome }: PageState): boolean => ack === und
 export const handoverReminderMinutes = 10
 
 /**
- * How long we keep trying to deliver a page. Sending it any later, such as after restoring a backup, would wake someone
- * up for nothing.
+ * How long we keep trying to deliver a page, after which an ordinary one expires. Sending it any later, such as after
+ * restoring a backup, would wake someone up for nothing.
  */
 export const followForMs = 3600_000
 
@@ -93,9 +102,11 @@ export interface Pages {
   acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void>
   /** Updates a handover's chat messages to match the current state of its incident. */
   followHandover(id: string): Promise<void>
+  /** Makes a page show the role request on this card, and ends the page once that request no longer waits. */
+  followRoleRequest(id: string, card: string): Promise<void>
   /**
-   * Ends the unanswered ordinary pages from or to these accounts that are still being delivered, and returns how many
-   * there were. A handover is ended through its incident instead.
+   * Ends the unanswered ordinary pages from or to these accounts, and returns how many there were.
+   * A handover is ended through its incident instead.
    */
   revokePagesOf(accounts: readonly Identity[]): Promise<number>
 }
