@@ -193,7 +193,7 @@ test('a handover that is hours old still ends with its incident', async () => {
   await harness.incidents.act('i-000001', { kind: 'resolve', by: 'web:ana' })
   await pass()
 
-  expect(read(key).title).toBe('Handover to admin ended: the incident is resolved')
+  expect(read(key).title).toBe('Handover from operator ended: the incident is resolved')
 })
 
 test('after each step of a seeded day, no card waits for something that is over', async () => {

@@ -53,6 +53,24 @@ describe('a line waits', () => {
   })
 })
 
+test("a new VM's Start button goes when a typed line starts it, and returns if that is cancelled", async () => {
+  const creation = await type(`${create('later1')} vmid:215`)
+  await withWorker(() => cardIn(creation.id, 'ok'))
+  const waitForButton = (isShown: boolean) =>
+    bot.card(
+      ({ actions = [] }, { id }) =>
+        id === creation.id && actions.some(({ line }) => line === 'vm start 215') === isShown,
+      'the Start button to change',
+    )
+  await waitForButton(true)
+
+  const start = await type('vm start later1')
+  await waitForButton(false)
+
+  await bot.click('operator', start.id, 'cancel')
+  await waitForButton(true)
+})
+
 describe('a precaution that is typed under a question', () => {
   test('runs first, and the confirmed order goes on after it without another question', async () => {
     const stop = await type('vm stop web1')

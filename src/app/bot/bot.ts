@@ -249,6 +249,8 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   for (const sender of extensions.senders) deliver(sender)
   // Connect the chats.
   const completionServices = withCompletionCache(services)
+  // Dialogs bypass the inbox, so they need their own routing between real clusters and students' labs.
+  const forms = routeForms(new Forms(completionServices), services, router)
   const web = await openWeb({
     config,
     environment,
@@ -261,13 +263,12 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     lab,
     registry,
     classKeys,
+    forms,
     services: completionServices,
   })
   if (web) closers.push(web.close)
 
-  // Dialogs bypass the inbox, so they need their own routing between real clusters and students' labs.
   const note = routeNoteForm(services, router)
-  const forms = routeForms(new Forms(completionServices), services, router)
   const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
 
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))

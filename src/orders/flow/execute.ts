@@ -72,8 +72,11 @@ export function planOrWait(order: Order, services: DispatchServices, pending?: P
   return readingOnce(services, async (cachingServices) => {
     const command = services.catalogue.commandAt(order.path)
     const needsForm = listMissingArguments(order, command).length > 0
-    // Convert the values just to validate them, so that invalid ones are rejected before we read the cluster.
-    if (!needsForm) convertArguments(order, command)
+    // Reject invalid values before we read the cluster, and before the order waits for anything.
+    if (!needsForm) {
+      const context = { args: convertArguments(order, command), userError: UserError.unchecked, services }
+      command.checkValues?.(context)
+    }
 
     // A form normally opens at once. Among several pasted commands, it first waits for the earlier ones, which may
     // create something that it has to list.

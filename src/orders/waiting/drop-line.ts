@@ -9,14 +9,14 @@ import { defineTexts, interpolate } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
 import type { DispatchServices } from '../events.ts'
-import { shortTitle, showChange } from '../order-card.ts'
+import { shortTitle, showChange, showOnCard } from '../order-card.ts'
 import { auditOrder } from '../planning.ts'
 import { describeRequest, formatFormLine, hideOthersArguments } from '../request.ts'
 import type { OrderOutcome } from './order-outcome.ts'
 
 const texts = defineTexts({
   en: {
-    dropped: 'Not run: {line}',
+    dropped: 'Not run',
     refused: 'It was to follow `{line}`, which was refused.',
     failed: 'It was to follow `{line}`, which failed.',
     cancelled: 'It was to follow `{line}`, which was cancelled or not run.',
@@ -25,7 +25,7 @@ const texts = defineTexts({
     runAnyway: 'Run anyway',
   },
   es: {
-    dropped: 'No se ejecutó: {line}',
+    dropped: 'No se ejecutó',
     refused: 'Debía seguir a `{line}`, que fue rechazado.',
     failed: 'Debía seguir a `{line}`, que falló.',
     cancelled: 'Debía seguir a `{line}`, que se canceló o no se ejecutó.',
@@ -52,14 +52,17 @@ export async function dropLine(
     code: 'line-dropped',
     says: interpolate(localized[obstacle.state], { line: shownObstacle.line }),
     hint: typedLine,
+    isHintOnButton: true,
   }
-  const message: Message = { title: interpolate(localized.dropped, { line: typedLine }), state: 'refused', error }
+  const message: Message = { title: localized.dropped, state: 'refused', error }
 
   const line = order.explain ? `${formatFormLine(order)} --explain` : formatFormLine(order)
-  message.actions = [commandButton(line, localized.runAnyway)]
+  message.actions = [{ ...commandButton(line, localized.runAnyway), style: 'primary' }]
 
   await auditOrder('refused', order, services, { result: error.code })
   const presented = await presentRestOfBlock(order, message, obstacle.card, services)
-  await showChange({ ...order, block: presented.block }, presented.message, CardStage.decided, services)
+  // A block's card lists its lines, so it doesn't repeat this one as the request.
+  const show = presented.block ? showOnCard : showChange
+  await show({ ...order, block: presented.block }, presented.message, CardStage.decided, services)
   await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
 }

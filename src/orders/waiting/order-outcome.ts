@@ -87,7 +87,10 @@ async function readOutcomeOnce(card: string, services: DispatchServices): Promis
   }
 
   // Replace backticks, because the line is shown as inline code.
-  const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
+  const line = shortTitle(message?.request?.line ?? storedCard?.block?.lines[0] ?? message?.title ?? '…').replaceAll(
+    '`',
+    "'",
+  )
   const isStoppable = job?.state !== 'running' || catalogue.worker(job.worker)?.onCancel !== 'finish-task'
   const requester = pending?.order.requester ?? job?.requester ?? ''
   return {

@@ -196,11 +196,11 @@ export class OncallNotifier {
     await outbox.put({ key, target, cluster, message, stage: incident.version, language: context.language })
   }
 
-  /** Tells everybody who was alerted that the incident has ended, except the person who resolved it. */
+  /** Tells its owner and everybody who was alerted that the incident has ended, except the person who resolved it. */
   async #tellEnd(incident: Incident): Promise<void> {
     const { directory } = this.#options
     const resolver = incident.resolved?.by
-    for (const alerted of await readAlerted(incident.id, this.#options)) {
+    for (const alerted of await this.#listConcerned(incident)) {
       const { page, person, way } = alerted
       const endId = `${page}.end.${way.replace(':', '.')}`
       const isResolver = resolver !== undefined && directory.access.accountsOf(person).includes(resolver)
@@ -209,6 +209,15 @@ export class OncallNotifier {
       await this.#sendEnd(endId, alerted, incident)
       await this.#markSent(endId, incident.id)
     }
+  }
+
+  /** Returns those who were alerted, plus the owner, who may have acknowledged in the channel without an alert. */
+  async #listConcerned({ id, ack, alerts }: Incident): Promise<Alerted[]> {
+    const { access } = this.#options.directory
+    const alerted = await readAlerted(id, this.#options)
+    if (!ack || alerted.some(({ way }) => !isPushService(way) && access.samePerson(way, ack.by))) return alerted
+
+    return [...alerted, { person: access.person(ack.by)?.name ?? ack.by, way: ack.by, page: `${id}.owner${alerts}` }]
   }
 
   async #sendEnd(key: string, { person, way }: Alerted, incident: Incident): Promise<void> {

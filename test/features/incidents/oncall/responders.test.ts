@@ -175,6 +175,18 @@ describe('an alert', () => {
     expect(pushed).toEqual(['ana', 'luis', 'ana'])
   })
 
+  test('that its owner never got is still followed by a message to them when the incident ends', async () => {
+    const { installation, services, id, notify, resolve } = await failNode(team)
+    await services.incidents.act(id, { kind: 'ack', by: 'slack:UANA' }, { target: 'slack:C-main' })
+    expect(await notify()).toEqual({})
+
+    await resolve()
+    await notify()
+
+    expect(await notify()).toEqual({ 'slack:UANA': 'ok' })
+    expect(await installation.cardKeys()).toHaveLength(1)
+  })
+
   test.each([
     ['until Quorum has looked at the cluster', { lookedAt: 1000, now: 2000 }],
     ['for 30 s at most', { lookedAt: -1000, now: 30_000 }],
