@@ -8,7 +8,6 @@
  * Pending orders and jobs are stored in Redis, so renaming a property requires a migration.
  */
 
-import type { CardReviews } from './cards/reviews.ts'
 import type { Language } from './language.ts'
 import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
@@ -223,6 +222,22 @@ export interface Decision {
   at: number
   /** Set if the order was dropped without being executed. */
   isDropped?: true
+}
+
+/**
+ * The cards that wait for something, each with the time at which orders/flow/review-cards.ts next checks whether it
+ * still does. All times are in milliseconds since the epoch.
+ */
+export interface CardReviews {
+  /** Sets the time of a card's next review, replacing any earlier setting. */
+  schedule(card: string, atMs: number): Promise<void>
+  /**
+   * Calls `review` for the cards whose time has come, and takes them off the list unless they were scheduled again in
+   * the meantime. If the process crashes or `review` throws, the card is due again a little later.
+   */
+  runDue(nowMs: number, review: (card: string) => Promise<void>): Promise<void>
+  /** Returns the keys of all listed cards. */
+  list(): Promise<string[]>
 }
 
 /** Persistent storage for pending orders by card key. Entries are signed, and forged or altered ones are ignored. */

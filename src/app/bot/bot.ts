@@ -228,7 +228,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     const { cards, outbox, loops } = runtime
     const present = async (card: StoredCard): Promise<Message> => {
       const message = presentCard(card, sender.platform, services)
-      // The web chat stores what we send it, so it only hides buttons and inserts private pictures when a user reads it.
+      // The web chat stores what we send it, so it only hides buttons and inserts private pictures when it is read.
       if (sender.platform === 'web') return message
 
       const reader = findOnlyReader(card, services)

@@ -6,6 +6,7 @@
  * "running" to the result. `src/engine/messaging` stores and delivers the cards.
  */
 
+import { isDirectMessage } from '../direct-messages.ts'
 import type { Language } from '../language.ts'
 import type { Audience, Message, Target } from '../message.ts'
 import type { ArgumentDefaults, Order, PressedButton, ShownPlan } from '../order.ts'
@@ -59,6 +60,13 @@ export interface Card {
    */
   origin?: { target: Target; thread?: string | undefined }
 }
+
+/**
+ * Returns whether a card can be edited without a click on it. Slack and Discord can't do that with a message in a
+ * channel that only one user sees, so the edit would arrive as a new message.
+ */
+export const canEditUnasked = ({ onlyTo, target }: Card): boolean =>
+  onlyTo === undefined || target.startsWith('web:') || isDirectMessage({ identity: onlyTo, target })
 
 /** The details that an offer showed and that could differ if its command were planned again when the user clicks. */
 export interface OfferTerms {

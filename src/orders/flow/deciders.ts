@@ -2,7 +2,7 @@
  * Checks who may click the buttons of a pending order, which is waiting for a form, a confirmation, an approval or
  * other work.
  *
- * In Slack and Discord, everyone sees the same buttons. So we check every click against the user's current role. An approval
+ * A chat may show a button to anyone, so we check every click against the user's current role. An approval
  * must come from a second person. Two accounts on different chat platforms only count as two people if Quorum knows who
  * owns them.
  */

@@ -2,8 +2,7 @@
  * Ends the questions that nobody answered in time: forms, confirmations, approvals and offers. review-cards.ts calls
  * this when the time is up, and decisions.ts if a late click comes first.
  */
-import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { canEditUnasked } from '../../core/cards/reviews.ts'
+import { type Card, CardStage, canEditUnasked } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'

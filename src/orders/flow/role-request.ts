@@ -6,8 +6,7 @@
  * it and ending it untaken both claim the card, so only one of them happens.
  */
 import { isOrderCardKey } from '../../core/cards/card-keys.ts'
-import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { canEditUnasked } from '../../core/cards/reviews.ts'
+import { type Card, CardStage, canEditUnasked } from '../../core/cards/outbox.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import { readArguments } from '../../syntax/parse.ts'
