@@ -16,13 +16,21 @@ export const hasBrowser = executablePath !== undefined
  */
 const args = ['--disable-gpu', '--disable-quic']
 
-/** Pastes text into the message box and sends it. We use the clipboard because `fill` would lose the line breaks. */
+/** Pastes text into the message box and sends it. */
 export async function pasteAndSend(page: Page, text: string): Promise<void> {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.locator('.entry').focus()
   await page.evaluate((copied) => navigator.clipboard.writeText(copied), text)
   await page.keyboard.press('ControlOrMeta+V')
   await page.keyboard.press('Enter')
+}
+
+/** Makes the page believe that the user has left its tab, or returned to it. */
+export function setVisibility(page: Page, state: 'visible' | 'hidden'): Promise<void> {
+  return page.evaluate((value) => {
+    Object.defineProperty(document, 'visibilityState', { value, configurable: true })
+    document.dispatchEvent(new Event('visibilitychange'))
+  }, state)
 }
 
 export const startBrowser = (): Promise<Browser> => chromium.launch({ executablePath: executablePath ?? '', args })

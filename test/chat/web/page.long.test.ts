@@ -7,7 +7,7 @@ import { commandButton, type Message } from '../../../src/core/message.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
 import { inWholeRun, isWholeRun } from '../../sample.ts'
-import { hasBrowser, pasteAndSend, startBrowser } from './browser.ts'
+import { hasBrowser, pasteAndSend, setVisibility, startBrowser } from './browser.ts'
 import { isInView, listBrokenValues, listFilledButtons } from './measure.ts'
 import { demoLab, hostile, PageFixture, samples } from './page-fixture.ts'
 
@@ -190,7 +190,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     return page
   }
 
-  const entry = (page: Page) => page.getByRole('combobox', { name: 'Type a command' })
+  const entry = (page: Page) => page.getByRole('textbox', { name: 'Type a command' })
   const card = (page: Page, id: string) => page.locator(`[data-id="${id}"]`)
   const posted = (path: string) =>
     expect.poll(() => fixture.posted.filter((post) => post.path === path).map((post) => post.body))
@@ -284,9 +284,9 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       const actions = [commandButton('vm start mail1', 'Start mail1')]
       const incident = fixture.say({ title: 'Node pve1 offline', state: 'failed', actions })
       const within = place === 'thread' ? { thread: incident } : {}
-      for (let i = 0; i < 60; i++) fixture.say({ title: `message ${i}`, state: 'info', ...within })
+      for (let i = 0; i < 45; i++) fixture.say({ title: `message ${i}`, state: 'info', ...within })
       const page = await open({ viewport: { width: 390, height: 844 } })
-      if (place === 'thread') await page.getByRole('link', { name: 'Show all 60 replies' }).click()
+      if (place === 'thread') await page.getByRole('link', { name: 'Show all 45 replies' }).click()
       await page.getByText('message 0').waitFor()
       await page.locator('.messages').evaluate((box) => box.scrollTo(0, 0))
       await page.getByRole('button', { name: 'Newest messages' }).waitFor()
@@ -478,7 +478,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(() => options.count()).toBe(3)
     await page.keyboard.type('vm c')
     await expect.poll(() => options.count()).toBe(3)
-    expect(await entry(page).getAttribute('aria-expanded')).toBe('true')
+    expect(await page.getByRole('listbox', { name: 'Suggestions' }).isVisible()).toBe(true)
     await page.keyboard.press('ArrowDown')
     await page.keyboard.press('ArrowDown')
     expect(await page.locator('#suggestions [aria-selected=true]').textContent()).toContain('vm clone')
@@ -583,6 +583,11 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
   test('a pasted block keeps its rows, and a phone leads to the question on its first card', async () => {
     const page = await open({ viewport: { width: 390, height: 500 } })
     const text = '/pve incident note it is back\n/pve status'
+    const readHeight = async () => (await entry(page).boundingBox())!.height
+    const oneRowPx = await readHeight()
+    await entry(page).fill(text)
+    await expect.poll(readHeight).toBe(oneRowPx + 20)
+    await entry(page).clear()
     await pasteAndSend(page, `${text.replace('\n', '\r\n')}\r\n`)
     await posted('/api/messages').toEqual([{ user: 'admin', channel: 'general', text }])
     expect(await page.locator('.said .typed').innerText()).toBe(text)
@@ -649,7 +654,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await card(page, missed).waitFor()
     await card(page, first).getByRole('progressbar').waitFor()
     await page.getByText('Reconnecting…').waitFor({ state: 'detached' })
-    expect(fixture.resumedFrom).toEqual([undefined, '2'])
+    expect(fixture.resumedFrom).toEqual([1, 4])
     expect(await page.locator('.card').count()).toBe(3)
   })
 
@@ -832,11 +837,21 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(Math.max(...rightEdges)).toBeLessThan(390)
   })
 
-  testDetail('a time on the day of its card is shown without the date', async () => {
-    const page = await open()
-    const text = `down since ${timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })}`
-    const said = card(page, fixture.say({ title: 'Node pve2 offline', state: 'failed', text })).locator('.text')
-    expect(await said.textContent()).toMatch(/^down since \d+:\d\d\s[AP]M$/)
+  test('a time has only those parts of its date that differ from the day of its card', async () => {
+    const page = await open({ timezoneId: 'UTC' })
+    const year = new Date().getUTCFullYear()
+    const otherMonth = (new Date().getUTCMonth() + 1) % 12
+    const mark = (ms: number, style?: 'second') => timestampMarkup(ms, { language: 'en', tz: 'UTC' }, style)
+    const times = [mark(Date.now(), 'second'), mark(Date.UTC(year, otherMonth, 3)), mark(Date.UTC(year - 1, 0, 4))]
+    const table = { columns: ['When'], rows: times.map((time) => [time]) }
+    const said = card(page, fixture.say({ title: `Down since ${mark(Date.now())}`, state: 'failed', table }))
+
+    expect(await said.locator('h2').textContent()).toMatch(/^Down since \d+:\d\d\s[AP]M$/)
+    expect(await said.locator('td').allTextContents()).toEqual([
+      expect.stringMatching(/^\d+:\d\d:\d\d\s[AP]M$/),
+      expect.stringMatching(/^\w+ 3, 12:00\sAM$/),
+      expect.stringMatching(/^Jan 4, \d{4}, 12:00\sAM$/),
+    ])
   })
 
   test('a report is attached: a preview unfolds, and the file can be saved', async () => {
@@ -941,18 +956,13 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
 
   test('a page that nobody sees holds no stream and asks for nothing; it catches up when looked at', async () => {
     const page = await open({}, (fresh) => fresh.clock.install())
-    const turn = (state: string) =>
-      page.evaluate((value) => {
-        Object.defineProperty(document, 'visibilityState', { value, configurable: true })
-        document.dispatchEvent(new Event('visibilitychange'))
-      }, state)
-    await turn('hidden')
+    await setVisibility(page, 'hidden')
     await expect.poll(() => fixture.streamsOpen).toBe(0)
     const looks = fixture.labLooks
     await page.clock.runFor(10_000)
     expect(fixture.labLooks).toBe(looks)
     const missed = fixture.say(samples.done)
-    await turn('visible')
+    await setVisibility(page, 'visible')
     await card(page, missed).waitFor()
     await expect.poll(() => fixture.labLooks).toBeGreaterThan(looks)
   })
@@ -973,10 +983,96 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     fixture = await PageFixture.start({ signIn: 'link', cluster: 'real' })
     const error = { code: 'sign-in', says: 'Nobody is signed in here.', hint: '' }
     const page = await open({ expects: /status of 401/ }, async (fresh) => {
+      await fresh.clock.install()
       await fresh.route('**/api/**', (route) => route.fulfill({ status: 401, json: { error } }))
     })
     await page.getByText('Ask the person who runs Quorum for a sign-in link').waitFor()
     expect(await page.locator('.entry, .cluster, .badge').count()).toBe(0)
+
+    await page.waitForLoadState('networkidle')
+    const requested: string[] = []
+    page.on('request', (request) => requested.push(request.url()))
+    await page.clock.runFor(60_000)
+    expect(requested).toEqual([])
+  })
+
+  const sayMany = (count: number, within: { thread?: string } = {}) =>
+    Array.from({ length: count }, (_, i) => fixture.say({ title: `message ${i}`, state: 'info', ...within }))
+
+  test('a long channel loads its newest messages once, and earlier ones without moving what is read', async () => {
+    const ids = sayMany(300)
+    const page = await open()
+    await expect.poll(() => isInView(card(page, ids[299]!))).toBe(true)
+    await setVisibility(page, 'hidden')
+    await setVisibility(page, 'visible')
+    await expect.poll(() => fixture.resumedFrom).toEqual([300, 300])
+    expect(fixture.sentIds).toEqual(ids.slice(-50))
+
+    fixture.edit(ids[0]!, { title: 'edited', state: 'ok' })
+    for (let oldest = 250; oldest > 0; oldest -= 50) {
+      const topPx = await card(page, ids[oldest]!).evaluate((element) => {
+        element.closest('.messages')!.scrollTo(0, 0)
+        return element.getBoundingClientRect().top
+      })
+      await card(page, ids[oldest - 49]!).waitFor()
+      await expect.poll(async () => Math.abs((await card(page, ids[oldest]!).boundingBox())!.y - topPx)).toBeLessThan(2)
+      expect(await page.locator('.card').count()).toBe(350 - oldest)
+    }
+    expect(await page.locator('.card h2').first().textContent()).toBe('edited')
+    expect(await page.locator('.earlier').count()).toBe(0)
+  })
+
+  test('an old incident is in the bar, which opens its thread at the card and says when it is resolved', async () => {
+    const incident = { ...samples.spanish, incident: 'i-1' }
+    const thread = fixture.say(incident, { id: 'i-1.web.general' })
+    sayMany(30, { thread })
+    sayMany(60)
+    const page = await open({ viewport: { width: 390, height: 844 } })
+    const bar = page.getByRole('navigation', { name: 'Incidents' })
+    await bar.getByRole('link').click()
+    await expect.poll(() => page.locator('.replies .card').count()).toBe(30)
+    await card(page, fixture.say({ title: 'one more', state: 'info', thread })).waitFor()
+    await page.getByRole('button', { name: 'Newest messages' }).waitFor()
+    expect(await isInView(card(page, thread))).toBe(true)
+
+    await page.getByRole('button', { name: 'Newest messages' }).click()
+    await bar.getByRole('link').click()
+    await expect.poll(() => isInView(card(page, thread))).toBe(true)
+
+    fixture.edit(thread, { ...incident, title: 'Resolved: pve1 is back', state: 'ok', incidentState: 'resolved' })
+    await bar.locator('.state-ok', { hasText: 'Resolved: pve1 is back' }).getByRole('button', { name: 'Close' }).click()
+    await bar.waitFor({ state: 'detached' })
+  })
+
+  test('a reply to a card that is not loaded stays in its thread, and its question is pointed to', async () => {
+    const thread = fixture.say(samples.done)
+    const oldReply = fixture.say({ title: 'old reply', state: 'info', thread })
+    sayMany(60)
+    const page = await open()
+    const orphan = fixture.say({ title: 'reply to a card that is gone', state: 'info', thread: 'gone' })
+    const question = fixture.say({ ...samples.confirm, thread })
+    await card(page, orphan).waitFor()
+    await page.getByRole('button', { name: 'A question waits above' }).waitFor()
+    expect(await card(page, question).count()).toBe(0)
+
+    await page.getByRole('button', { name: 'A question waits above' }).click()
+    const listShown = () =>
+      page.locator('.card').evaluateAll((cards: HTMLElement[]) => cards.map(({ dataset }) => dataset.id))
+    await expect.poll(listShown).toEqual([thread, oldReply, question])
+    await page.reload()
+    await expect.poll(listShown).toEqual([thread, oldReply, question])
+  })
+
+  test('a reset of the lab draws a line below the cards of the old cluster', async () => {
+    const old = fixture.say(samples.done)
+    const page = await open()
+    await card(page, old).waitFor()
+    expect(await page.locator('.lab-reset').count()).toBe(0)
+
+    fixture.lab = { ...demoLab(), startedAt: Date.now() / 1000 }
+    await page.getByText('Lab reset.').waitFor()
+    const next = fixture.say(samples.queued)
+    await page.locator(`.thread:has([data-id="${old}"]) + .lab-reset + .thread [data-id="${next}"]`).waitFor()
   })
 
   test('the chat follows new messages until the person scrolls up, also when one arrives while it scrolls', async () => {
@@ -1020,7 +1116,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
   })
 
   test.each([390, ...inWholeRun(1366)])(
-    'at %i px a countdown leads the banner, and a resolved incident leaves it',
+    'at %i px a countdown leads the banner, and a resolved incident can be closed',
     async (width) => {
       const lostNode = fixture.say({ ...samples.spanish, incidentState: 'open' }, { id: 'i-1.web.general' })
       const powerCut: Message = {
@@ -1053,6 +1149,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
 
       const actions = [commandButton('ha failback', 'Move 1 guest back')]
       fixture.edit(lostNode, { ...samples.spanish, incidentState: 'resolved', actions })
+      await banner.locator('.state-ok').getByRole('button', { name: 'Close' }).click()
       await expect.poll(listTitles).toEqual([powerCut.title])
     },
   )
@@ -1060,11 +1157,11 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
   test('a phone: nothing scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {
     const cards = [samples.odd, samples.table, samples.form, samples.running, samples.spanish, samples.stale]
     for (const sample of cards) fixture.say(sample)
-    const time = timestampMarkup(Date.UTC(2026, 11, 17, 8, 12), { language: 'en', tz: 'America/Guayaquil' })
+    const time = timestampMarkup(Date.UTC(2025, 11, 17, 8, 12), { language: 'en', tz: 'America/Guayaquil' })
     const long = fixture.say({ title: 'x'.repeat(200), state: 'info', text: `${'y'.repeat(400)} until ${time}` })
     const page = await open({ viewport: { width: 390, height: 844 }, hasTouch: true, timezoneId: 'Asia/Tokyo' })
     await expect.poll(() => page.locator('.card').count()).toBe(7)
-    expect(await card(page, long).locator('.text').textContent()).toMatch(/ until Dec 17, 2026, 5:12\sPM$/)
+    expect(await card(page, long).locator('.text').textContent()).toMatch(/ until Dec 17, 2025, 5:12\sPM$/)
     expect(await scrollsSideways(page)).toEqual([])
     expect(await barriers(page)).toEqual([])
     const table = page.locator('.table', { hasText: 'VMID' })

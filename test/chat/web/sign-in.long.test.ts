@@ -406,8 +406,8 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       expect(await barriers(page)).toEqual([])
       await page.getByRole('button', { name: 'Sign in as ana' }).click()
       await page.waitForURL(`${url}/#general`)
-      await page.getByRole('combobox').fill('whoami')
-      await page.getByRole('combobox').press('Enter')
+      await page.locator('.entry').fill('whoami')
+      await page.locator('.entry').press('Enter')
       await page.getByText('whoami').first().waitFor()
       await page.locator('.card').first().waitFor()
       expect(await page.evaluate(() => document.cookie)).toBe('')
@@ -447,8 +447,8 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const phone = await open('ana', { viewport: { width: 360, height: 640 }, locale: 'es-EC' })
 
     for (const line of ['oncall rotation ana', 'page ana call the vendor']) {
-      await luis.getByRole('combobox').fill(line)
-      await luis.getByRole('combobox').press('Enter')
+      await luis.locator('.entry').fill(line)
+      await luis.locator('.entry').press('Enter')
       await luis.locator('.card', { hasText: line }).first().waitFor()
     }
     await phone.locator('.menu .unread').waitFor()

@@ -49,6 +49,10 @@ test('goes on after what the person has built in another way', () => {
   expect(progress).toMatchObject({ state: 'ready', step: { en: { button: '/pve cluster join pve3' } } })
 })
 
+test('goes on after the steps that are known to be done, although their cards are not loaded', () => {
+  expect(findTourProgress([], lab, 2)).toMatchObject({ state: 'ready', number: 3 })
+})
+
 const ownGroup = 'ha group create web nodes:pve1:2,pve2:1'
 const changeGroup = 'ha group set web nodes:pve3:2,pve2:1'
 const joinGroup = 'ha set web1 group:web'

@@ -26,10 +26,17 @@ export type CourseKind = 'off' | 'on' | 'class'
 export type ClusterKind = 'none' | 'lab' | 'real'
 
 /** The modules in `src/core/` that the page imports, served as `/core/NAME`. They have no runtime imports. */
-const coreScripts = ['cards/replies.js', 'cards/shown-error.js', 'job-id.js', 'message.js', 'table.js']
+const coreScripts = [
+  'cards/message-links.js',
+  'cards/replies.js',
+  'cards/shown-error.js',
+  'job-id.js',
+  'message.js',
+  'table.js',
+]
 
 /** The stylesheets that are served together as `/page.css`. Later ones override earlier ones. */
-const pageStyles = ['base.css', 'card.css', 'page.css']
+const pageStyles = ['base.css', 'card.css', 'form.css', 'page.css']
 
 const courseStyles = ['course/lesson.css', 'course/teacher.css']
 

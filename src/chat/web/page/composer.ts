@@ -2,8 +2,9 @@
  * The web chat's message input, which behaves like a shell prompt.
  *
  * While suggestions are shown, the arrow keys select one, Tab accepts it and Escape closes the list. Otherwise,
- * starting from an empty input, the arrow keys browse the history of sent messages. Sending clears the input
- * immediately. If sending fails, we restore the text unless the user has typed something else in the meantime.
+ * starting from an empty input, the arrow keys browse the history of sent messages. Enter sends, and Shift+Enter starts
+ * a new line. Sending clears the input immediately. If sending fails, we restore the text unless the user has typed
+ * something else in the meantime.
  */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -13,12 +14,6 @@ import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import type { ApiError, Completion } from './wire.ts'
-
-/**
- * Represents a line break in pasted text. An `<input>` would turn a real one into a space, and a command that ends in a
- * free-text note would then swallow the next line.
- */
-const lineBreakMarker = '↵'
 
 interface ComposerProps {
   /**
@@ -34,7 +29,7 @@ interface ComposerProps {
 /** Renders the input with its autocompletion and history, and the error if the last message couldn't be sent. */
 export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode {
   const { strings } = usePage()
-  const input = useRef<HTMLInputElement>(null)
+  const input = useRef<HTMLTextAreaElement>(null)
   const [text, setText] = useState('')
   // The text to fetch suggestions for. `undefined` closes the list.
   const [query, setQuery] = useState<string>()
@@ -59,25 +54,19 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
   }
 
   function readInput(): void {
-    const typed = input.current!.value.replaceAll(lineBreakMarker, '\n')
+    const typed = input.current!.value
     // Only suggest completions for a single command. A line break or a `/pve` after other text means that there are
     // several.
     const isSingleCommand = !/\n|\S\s+\/pve\s/.test(typed)
     setLine(typed, isSingleCommand)
   }
 
-  function handlePaste(event: ClipboardEvent): void {
-    const rows = (event.clipboardData?.getData('text/plain') ?? '').trimEnd().split(/\r\n?|\n/)
-    if (rows.length === 1) return
-
+  function submit(event: Event): void {
     event.preventDefault()
-    const element = input.current!
-    element.setRangeText(rows.join(lineBreakMarker), element.selectionStart!, element.selectionEnd!, 'end')
-    readInput()
+    void send()
   }
 
-  async function send(event: Event): Promise<void> {
-    event.preventDefault()
+  async function send(): Promise<void> {
     const line = text.trim()
     if (line === '') return
     setLine('')
@@ -115,28 +104,29 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
         ArrowDown: () => setActiveIndex((activeIndex + 1) % count),
         ArrowUp: () => setActiveIndex(activeIndex <= 0 ? count - 1 : activeIndex - 1),
         Tab: () => accept(Math.max(activeIndex, 0)),
-        Enter: activeIndex >= 0 ? () => accept(activeIndex) : undefined,
+        Enter: activeIndex >= 0 ? () => accept(activeIndex) : send,
         Escape: () => setQuery(undefined),
       }
     }
     const isBrowsingHistory = text === '' || historyOffset > 0
     return {
+      Enter: send,
       ArrowUp: isBrowsingHistory ? () => recallFromHistory(historyOffset + 1) : undefined,
       ArrowDown: historyOffset > 0 ? () => recallFromHistory(historyOffset - 1) : undefined,
       Escape: text === '' ? undefined : () => setLine(''),
     }
   }
 
-  return html`<form class="composer" onSubmit=${send}>
+  return html`<form class="composer" onSubmit=${submit}>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
     <${Suggestions} items=${items} active=${activeIndex} onPick=${accept} />
     <div class="line">
-      <input
-        ref=${input} class="entry" type="text" value=${text.replaceAll('\n', lineBreakMarker)} autocomplete="off" autocapitalize="none" spellcheck=${false}
-        enterkeyhint="send" placeholder=${strings.placeholder} role="combobox" aria-label=${strings.type}
-        aria-autocomplete="list" aria-expanded=${items.length > 0} aria-controls="suggestions"
+      <textarea
+        ref=${input} class="entry" rows=${text.split('\n').length} value=${text} autocomplete="off" autocapitalize="none" spellcheck=${false}
+        enterkeyhint="send" placeholder=${strings.placeholder} aria-label=${strings.type}
+        aria-autocomplete="list" aria-haspopup="listbox" aria-controls="suggestions"
         aria-activedescendant=${items[activeIndex] ? `suggestion-${activeIndex}` : undefined}
-        onInput=${readInput} onPaste=${handlePaste}
+        onInput=${readInput}
         onKeyDown=${handleKeyDown} onBlur=${() => setQuery(undefined)}
       />
       <button type="submit" class="button primary send" aria-label=${strings.send} disabled=${text.trim() === ''}><${Icon} name="send" /></button>
@@ -166,7 +156,7 @@ function Suggestions({ items, active, onPick }: SuggestionsProps): VNode {
 }
 
 /** Focuses the input on Ctrl+K or Cmd+K, or on `/` if the focus isn't in a form field. */
-function useFocusKeys(input: { current: HTMLInputElement | null }): void {
+function useFocusKeys(input: { current: HTMLElement | null }): void {
   useEffect(() => {
     const handleShortcut = (event: KeyboardEvent) => {
       const isInField = (event.target as Element).closest('input, select, textarea') !== null

@@ -1,143 +1,213 @@
 /**
- * Keeps the page's copy of a channel up to date over an unreliable connection.
+ * Loads a channel's messages as the page needs them, and keeps them up to date over an unreliable connection.
  *
- * The server gives every new message and edit in a channel a sequence number (`seq`) and pushes it as a server-sent
- * event. For example, a phone that last saw number 40 and wakes up an hour later opens a new stream, fetches everything
- * from 40 on, and only then delivers the events that arrived in the meantime.
+ * The server gives every new message and edit in a channel a sequence number (`seq`). We fetch the newest messages
+ * once, and follow the changes after their number as server-sent events. A phone that last saw number 40 and wakes up
+ * an hour later fetches what has changed since 40, and opens a new stream from there.
  */
-import { listMessages, streamUrl, toApiError } from './api.ts'
-import type { ApiError, ChatMessage } from './wire.ts'
+import { getHistory, streamUrl, toApiError } from './api.ts'
+import type { ApiError, ChatMessage, History } from './wire.ts'
 
 export type ConnectionState = 'connecting' | 'live' | 'reconnecting'
 
 interface Listener {
-  /** Receives new and edited messages, oldest first. `isFirst` is set for the initial load of existing messages. */
-  onMessages(messages: ChatMessage[], isFirst: boolean): void
+  /** Receives the newest messages, which replace all that the page has. */
+  onNewest(page: History): void
+  /** Receives the messages before those that the page has. */
+  onEarlier(page: History): void
+  /** Receives the whole thread that `id` belongs to. */
+  onThread(id: string, messages: ChatMessage[]): void
+  /** Receives new and edited messages, oldest change first. */
+  onChanges(messages: ChatMessage[]): void
   /** Called when a card has become private to somebody else. */
   onWithdrawn(id: string): void
-  /** Called if the server has lost our messages, e.g. after a lab restart. Its current messages are delivered next. */
-  onHistoryReplaced(): void
   /** Called with the current state of the connection. */
   onLink(link: ConnectionState): void
   /** Called with the reason why the channel can't be read, and with `undefined` once it can. */
   onFault(error: ApiError | undefined): void
 }
 
+/** What the page has of a channel. A new object replaces it whenever we start from the newest messages. */
+interface Loaded {
+  log: string
+  /** The number of the newest change that we have read. */
+  seq: number
+  /** The time from which we have every message, or `undefined` if there are no earlier ones. */
+  from: string | undefined
+  /** The message that changed last, by which the server recognizes its own history. */
+  newest?: ChatMessage | undefined
+  /** The IDs of the messages that we have, and of those that the server has already searched for. */
+  searchedIds: Set<string>
+  /** The requests for threads and earlier pages, by their query, so that each is sent once. */
+  requests: Map<string, Promise<void>>
+}
+
 const retryMs = { first: 500, max: 8000 }
-/** How long a stream may be silent before we reconnect. The server sends a heartbeat every 15 seconds. */
+/** How long the server may be silent before we reconnect. It sends a heartbeat every 15 seconds. */
 const maxSilenceMs = 40_000
 
-/**
- * Subscribes to a channel's event stream without missing any change. Whenever the stream opens, we fetch what has
- * changed since the last known message, and buffer events until that fetch completes.
- *
- * The browser resumes a broken stream automatically, but not one that the server rejected, so we reopen those
- * ourselves. We close the stream while the page is hidden, because browsers only allow six connections per server.
- */
-export function follow(channel: string, listener: Listener): { stop(): void; reconnect(): void } {
-  let isStopped = false
-  /** The message with the highest `seq` so far. */
-  let newest: ChatMessage | undefined
-  let isFirst = true
-  /** The events that arrived while we were catching up, or `undefined` once we have caught up. */
-  let bufferedEvents: ChatMessage[] | undefined = []
-  let retryDelayMs = retryMs.first
-  let retryTimer: ReturnType<typeof setTimeout> | undefined
-  let silenceTimer: ReturnType<typeof setTimeout> | undefined
-  let source = open()
-  document.addEventListener('visibilitychange', reconnect)
+/** Follows one channel. The public methods are bound, because they are callbacks. */
+export class Subscription {
+  readonly #channel: string
+  readonly #listener: Listener
+  #loaded: Loaded | undefined
+  #source: EventSource | undefined
+  /** Counts the connections, so that we can ignore a late response to an earlier one. */
+  #connectionCount = 0
+  #retryDelayMs = retryMs.first
+  /** Runs until the next attempt to connect, or until the server has been silent for too long. */
+  #timer: ReturnType<typeof setTimeout> | undefined
 
-  function open(): EventSource {
-    const eventSource = new EventSource(streamUrl(channel))
-    expectHeartbeat()
-    for (const type of ['open', 'message', 'heartbeat']) eventSource.addEventListener(type, expectHeartbeat)
-    eventSource.addEventListener('open', () => void catchUp(eventSource))
-    eventSource.addEventListener('message', ({ data }) => {
+  constructor(channel: string, listener: Listener) {
+    this.#channel = channel
+    this.#listener = listener
+    document.addEventListener('visibilitychange', this.reconnect)
+    this.reconnect()
+  }
+
+  /** Connects anew. A hidden page stays disconnected, because browsers only allow six connections per server. */
+  readonly reconnect = (): void => {
+    this.#disconnect()
+    if (document.visibilityState === 'visible') void this.#connect()
+  }
+
+  stop(): void {
+    document.removeEventListener('visibilitychange', this.reconnect)
+    this.#disconnect()
+    this.#loaded = undefined
+  }
+
+  /** Fetches the page before the messages that we have, if there is one. */
+  async loadEarlier(): Promise<void> {
+    await this.#loadPart({ before: this.#loaded?.from ?? '' }, (page, loaded) => {
+      loaded.from = page.from
+      this.#listener.onEarlier(page)
+    })
+  }
+
+  /** Fetches a thread, unless we have the whole channel. */
+  loadThread(id: string): Promise<void> {
+    return this.#loadPart({ thread: id }, ({ messages }) => this.#listener.onThread(id, messages))
+  }
+
+  async #loadPart(query: Record<string, string>, deliver: (part: History, loaded: Loaded) => void): Promise<void> {
+    const loaded = this.#loaded
+    if (loaded?.from === undefined) return
+
+    const key = JSON.stringify(query)
+    const load = async (): Promise<void> => {
+      const part = await getHistory(this.#channel, query).catch(() => undefined)
+      if (loaded !== this.#loaded) return
+      if (part) {
+        noteSearched(part.messages, loaded)
+        return deliver(part, loaded)
+      }
+      // Reconnecting reports the reason, and the page asks again once it is live.
+      loaded.requests.delete(key)
+      this.#retry()
+    }
+    if (!loaded.requests.has(key)) loaded.requests.set(key, load())
+    await loaded.requests.get(key)
+  }
+
+  async #connect(): Promise<void> {
+    const connection = this.#connectionCount
+    this.#expectHeartbeat()
+    const history = await getHistory(this.#channel, describeResume(this.#loaded)).catch(toApiError)
+    if (connection !== this.#connectionCount) return
+
+    if ('code' in history) {
+      this.#listener.onFault(history)
+      return this.#retry()
+    }
+    this.#listener.onFault(undefined)
+    const loaded = history.kind === 'changes' && this.#loaded ? this.#loaded : this.#startFrom(history)
+    if (history.kind === 'changes') this.#deliverChanges(history.messages, loaded)
+    for (const id of history.withdrawn ?? []) this.#listener.onWithdrawn(id)
+    loaded.seq = history.seq
+    this.#openStream(loaded)
+  }
+
+  #startFrom(page: History): Loaded {
+    const { log, seq, from, messages } = page
+    this.#loaded = { log, seq, from, searchedIds: new Set(), requests: new Map() }
+    noteSearched(messages, this.#loaded)
+    this.#listener.onNewest(page)
+    return this.#loaded
+  }
+
+  #openStream(loaded: Loaded): void {
+    const source = new EventSource(streamUrl(this.#channel, loaded.seq))
+    this.#source = source
+    for (const type of ['open', 'message', 'heartbeat']) source.addEventListener(type, () => this.#expectHeartbeat())
+    source.addEventListener('open', () => this.#listener.onLink('live'))
+    // Keep backing off until the connection has lasted for a while.
+    source.addEventListener('heartbeat', () => {
+      this.#retryDelayMs = retryMs.first
+    })
+    source.addEventListener('message', ({ data }) => {
       const message: ChatMessage = JSON.parse(data)
-      if (bufferedEvents) bufferedEvents.push(message)
-      else deliver([message])
+      loaded.seq = message.seq
+      this.#deliverChanges([message], loaded)
     })
-    eventSource.addEventListener('withdrawn', ({ data: id }) => {
-      // Don't look for this card after a reconnect, or its absence would count as a lost history.
-      if (newest?.id === id) newest = undefined
-      listener.onWithdrawn(id)
-    })
-    eventSource.addEventListener('error', () => handleError(eventSource))
-    return eventSource
+    source.addEventListener('withdrawn', ({ data: id }) => this.#listener.onWithdrawn(id))
+    // Don't let the browser resume the stream by itself, because the server may have another history by then.
+    source.addEventListener('error', () => this.#retry())
+  }
+
+  /** Delivers a reply to a card that we don't have only after its thread, or it would appear as a card of its own. */
+  #deliverChanges(messages: ChatMessage[], loaded: Loaded): void {
+    for (const message of messages) note(message, loaded)
+
+    const placed: ChatMessage[] = []
+    for (const message of messages) {
+      const { threadId } = message
+      if (threadId === undefined || loaded.from === undefined || loaded.searchedIds.has(threadId)) placed.push(message)
+      else void this.loadThread(threadId).then(() => loaded === this.#loaded && this.#listener.onChanges([message]))
+    }
+    this.#listener.onChanges(placed)
   }
 
   /** Restarts the silence timer. A connection can die without an error, for example when a phone switches networks. */
-  function expectHeartbeat(): void {
-    clearTimeout(silenceTimer)
-    silenceTimer = setTimeout(() => {
-      listener.onLink('reconnecting')
-      reconnect()
+  #expectHeartbeat(): void {
+    clearTimeout(this.#timer)
+    this.#timer = setTimeout(() => {
+      this.#listener.onLink('reconnecting')
+      this.reconnect()
     }, maxSilenceMs)
   }
 
-  function reconnect(): void {
-    clearTimeout(retryTimer)
-    clearTimeout(silenceTimer)
-    source.close()
-    if (document.visibilityState === 'visible') source = open()
+  #retry(): void {
+    this.#disconnect()
+    this.#listener.onLink('reconnecting')
+    this.#timer = setTimeout(this.reconnect, this.#retryDelayMs)
+    this.#retryDelayMs = Math.min(this.#retryDelayMs * 2, retryMs.max)
   }
 
-  /** Fetches the messages that we missed, then delivers them along with the buffered events. */
-  async function catchUp(eventSource: EventSource): Promise<void> {
-    bufferedEvents ??= []
-    try {
-      // Fetch the last known message again too. If it is missing, the server's history and numbering have been reset.
-      const lastKnown = newest
-      const { messages } = await listMessages(channel, lastKnown ? lastKnown.seq - 1 : 0)
-      if (isStopped || source !== eventSource) return
-      if (lastKnown && !messages.some(({ id, at }) => id === lastKnown.id && at === lastKnown.at)) return startOver()
-
-      deliver([...messages, ...(bufferedEvents ?? [])])
-      bufferedEvents = undefined
-      retryDelayMs = retryMs.first
-      listener.onFault(undefined)
-      if (eventSource.readyState === EventSource.OPEN) listener.onLink('live')
-    } catch (thrown) {
-      if (isStopped || source !== eventSource) return
-      listener.onFault(toApiError(thrown))
-      if (eventSource.readyState === EventSource.OPEN) retry(() => void catchUp(eventSource))
-    }
+  #disconnect(): void {
+    this.#connectionCount++
+    clearTimeout(this.#timer)
+    this.#source?.close()
   }
+}
 
-  function startOver(): void {
-    newest = undefined
-    bufferedEvents = []
-    isFirst = true
-    listener.onHistoryReplaced()
-    reconnect()
+function note(message: ChatMessage, loaded: Loaded): void {
+  loaded.searchedIds.add(message.id)
+  if (message.seq > (loaded.newest?.seq ?? 0)) loaded.newest = message
+}
+
+/** Notes the messages of a page or thread. The server has added the cards that they reply to, if there are any. */
+function noteSearched(messages: ChatMessage[], loaded: Loaded): void {
+  for (const message of messages) {
+    note(message, loaded)
+    if (message.threadId !== undefined) loaded.searchedIds.add(message.threadId)
   }
+}
 
-  function deliver(messages: ChatMessage[]): void {
-    for (const message of messages) if (message.seq > (newest?.seq ?? 0)) newest = message
-    listener.onMessages(messages, isFirst)
-    isFirst = false
-  }
+/** Returns the query for what has changed since we last read, or for the newest messages if we have none. */
+function describeResume(loaded: Loaded | undefined): Record<string, string> {
+  if (!loaded?.newest) return {}
 
-  function handleError(eventSource: EventSource): void {
-    listener.onLink('reconnecting')
-    if (eventSource.readyState !== EventSource.CLOSED) return
-    void catchUp(eventSource) // find out the reason, which EventSource doesn't expose
-    retry(reconnect)
-  }
-
-  function retry(action: () => void): void {
-    clearTimeout(retryTimer)
-    retryTimer = setTimeout(action, retryDelayMs)
-    retryDelayMs = Math.min(retryDelayMs * 2, retryMs.max)
-  }
-
-  function stop(): void {
-    isStopped = true
-    clearTimeout(silenceTimer)
-    clearTimeout(retryTimer)
-    document.removeEventListener('visibilitychange', reconnect)
-    source.close()
-  }
-
-  return { stop, reconnect }
+  const { id, seq, at } = loaded.newest
+  return { resume: JSON.stringify({ log: loaded.log, seq: loaded.seq, known: { id, seq, at } }) }
 }

@@ -1,28 +1,26 @@
 /**
  * The bar above the web chat that lists the channel's open incidents, whose cards would otherwise scroll out of view.
  *
- * During a power cut it also shows the countdown to the cluster's shutdown, with a button to abort it.
+ * An incident that is resolved while the page is open leaves a row that says so, until the user closes it or another is
+ * resolved. During a power cut the bar also shows the countdown to the cluster's shutdown, with a button to abort it.
  */
 import type { VNode } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import { linksOf } from '../../../core/cards/message-links.ts'
 import { appearanceOf } from '../../../core/message.ts'
 import { ErrorPart } from './error-part.ts'
+import { findCard } from './hooks/use-auto-scroll.ts'
 import { useClicks } from './hooks/use-clicks.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { hrefOf } from './route.ts'
 import type { Thread } from './timeline.ts'
+import type { ChatMessage } from './wire.ts'
 
 const tickMs = 250
 
-/**
- * Returns whether the thread is an unresolved incident. We only use the incident's own cards, whose IDs start with
- * `i-`, because a reply to `incident show` isn't kept up to date.
- */
-function isOpen({ card: { id, message } }: Thread): boolean {
-  return id.startsWith('i-') && (message.incidentState === 'open' || message.incidentState === 'acknowledged')
-}
+const isOpen = ({ card }: Thread): boolean => linksOf(card).open === 'incident'
 
 /** Ranks an incident with a countdown highest, followed by any other power cut. */
 function rankUrgency({ card: { message } }: Thread): number {
@@ -36,28 +34,51 @@ export function OpenIncidents({ threads }: { threads: readonly Thread[] }): VNod
   // An incident can have several cards. The map keeps the last one.
   const newestByIncident = new Map(threads.filter(isOpen).map((thread) => [thread.card.message.incident, thread]))
   const open = [...newestByIncident.values()].sort((a, b) => rankUrgency(b) - rankUrgency(a))
-  if (open.length === 0) return null
+  const { resolved, dismiss } = useLastResolved(threads, open)
+  if (open.length === 0 && !resolved) return null
 
   const rows = open.map((thread) => html`<${OpenIncident} key=${thread.card.id} ...${thread} />`)
-  return html`<nav class="open-incidents" aria-label=${strings.openIncidents}>${rows}</nav>`
+  return html`<nav class="open-incidents" aria-label=${strings.incidents}>${rows}${
+    resolved &&
+    html`<div class="incident-row state-ok"><${IncidentLink} card=${resolved} icon="ok" />
+      <button type="button" class="icon-button" aria-label=${strings.close} title=${strings.close} onClick=${dismiss}><${Icon} name="close" /></button>
+    </div>`
+  }</nav>`
+}
+
+/** Returns the card of the incident that was resolved last among those that the bar has shown as open. */
+function useLastResolved(threads: readonly Thread[], open: readonly Thread[]) {
+  const openIds = open.map(({ card }) => card.id)
+  const [shownIds, setShownIds] = useState<readonly string[]>([])
+  useLayoutEffect(() => setShownIds([...new Set([...shownIds, ...openIds])]), [openIds.join()])
+
+  const cards = threads.map(({ card }) => card)
+  const ended = cards.filter(({ id, message }) => shownIds.includes(id) && message.incidentState === 'resolved')
+  return { resolved: ended.toSorted((a, b) => a.seq - b.seq).at(-1), dismiss: () => setShownIds(openIds) }
+}
+
+function IncidentLink({ card: { id, message }, icon }: { card: ChatMessage; icon: string }): VNode {
+  const { channel } = usePage()
+  // The link changes nothing if the thread is already open, so also scroll to the card.
+  const showCard = () => findCard(document.body, id)?.scrollIntoView({ block: 'start' })
+  return html`<a class="open-incident" href=${hrefOf(channel, id)} title=${message.title} onClick=${showCard}><${Icon} name=${icon} /><span>${message.title}</span></a>`
 }
 
 function OpenIncident({ card, replies }: Thread): VNode {
-  const { channel } = usePage()
   const clicks = useClicks(card, replies.length)
-  const { title, actions, countdownEndsAt } = card.message
+  const { actions, countdownEndsAt } = card.message
   const abort = actions?.find(({ id }) => id === 'cancel')
   // If Abort is rejected, show the error here too. The card may be out of view, and the user must not assume it worked.
-  const [replyCountAtClick, setReplyCountAtClick] = useState(Infinity)
-  const fault = clicks.fault ?? replies.slice(replyCountAtClick).find(({ message }) => message.error)?.message.error
+  const [seqAtClick, setSeqAtClick] = useState(Infinity)
+  const fault = clicks.fault ?? replies.find(({ seq, message }) => seq > seqAtClick && message.error)?.message.error
 
   const clickAbort = () => {
-    setReplyCountAtClick(replies.length)
+    setSeqAtClick(Math.max(card.seq, ...replies.map(({ seq }) => seq)))
     clicks.click('cancel')
   }
   const isAcknowledged = appearanceOf(card.message) === 'acknowledged'
   return html`<div class="incident-row state-${isAcknowledged ? 'acknowledged' : 'failed'}">
-    <a class="open-incident" href=${hrefOf(channel, card.id)} title=${title}><${Icon} name=${isAcknowledged ? 'acknowledged' : 'warning'} /><span>${title}</span></a>
+    <${IncidentLink} card=${card} icon=${isAcknowledged ? 'acknowledged' : 'warning'} />
     ${countdownEndsAt && html`<${SecondsLeft} endsAt=${countdownEndsAt} />`}
     ${abort && html`<button type="button" class="button danger" disabled=${clicks.isSent('cancel')} onClick=${clickAbort}>${abort.label}</button>`}
   </div>

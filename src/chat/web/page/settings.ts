@@ -23,6 +23,8 @@ export interface Settings {
   history: string[]
   /** The `startedAt` of the lab run in which the user ended the tour. A new run offers the tour again. */
   tourEndedIn?: number | undefined
+  /** The tour's progress in a channel and lab run, for when the page hasn't loaded the messages that show it. */
+  tourDone?: { run: string; stepCount: number } | undefined
 }
 
 /** The users in the "Speak as" selector. The lab (Quorum with a simulated cluster) gives each of them a role. */
@@ -54,6 +56,7 @@ function loadSettings(): Settings {
     theme: stored.theme ?? 'system',
     history: stored.history ?? [],
     tourEndedIn: stored.tourEndedIn,
+    tourDone: stored.tourDone,
   }
 }
 

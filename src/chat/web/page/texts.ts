@@ -53,6 +53,7 @@ const en = {
   questionAbove: 'A question waits above',
   newest: 'Newest messages',
   newSince: 'New',
+  labReset: 'Lab reset. The cards above are about the old cluster.',
   unread: 'unread',
   thread: 'Thread',
   noThread: 'This thread is not in this channel any more.',
@@ -82,7 +83,7 @@ const en = {
   job: 'job',
   incident: 'incident',
   simulated: 'Simulated',
-  openIncidents: 'Open incidents',
+  incidents: 'Incidents',
   historyReplaced: 'Connected again. Messages that the server no longer has were removed.',
 }
 
@@ -131,6 +132,7 @@ const es: Strings = {
   questionAbove: 'Hay una pregunta más arriba',
   newest: 'Mensajes más recientes',
   newSince: 'Nuevo',
+  labReset: 'Laboratorio restablecido. Lo de arriba es del clúster anterior.',
   unread: 'sin leer',
   thread: 'Hilo',
   noThread: 'Este hilo ya no está en este canal.',
@@ -160,7 +162,7 @@ const es: Strings = {
   job: 'trabajo',
   incident: 'incidente',
   simulated: 'Simulado',
-  openIncidents: 'Incidentes abiertos',
+  incidents: 'Incidentes',
   historyReplaced: 'Conectado otra vez. Se quitaron los mensajes que el servidor ya no tiene.',
 }
 

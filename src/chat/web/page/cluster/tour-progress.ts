@@ -1,9 +1,9 @@
 /**
  * Works out the user's progress in the guided tour of the lab (a simulated cluster).
  *
- * We don't store any progress, but derive it from the channel's messages and the cluster's state. That way the tour
- * survives a reload, accepts a command that was typed instead of clicked, and starts over after a lab reset. For
- * example, the message `/pve ha add web1 group:web` followed by a successful card completes that step.
+ * We derive the progress from the channel's messages and the cluster's state. That way the tour survives a reload,
+ * accepts a command that was typed instead of clicked, and starts over after a lab reset. For example, the
+ * message `/pve ha add web1 group:web` followed by a successful card completes that step.
  */
 import { asksBack, type Message } from '../../../../core/message.ts'
 import type { ChatMessage, Lab } from '../wire.ts'
@@ -22,18 +22,21 @@ export interface OpenStep {
   stepCount: number
 }
 
-type TourProgress = OpenStep | { state: 'finished' } | { state: 'not-offered' }
+export type TourProgress = OpenStep | { state: 'finished' } | { state: 'not-offered' }
 
 /**
  * Returns the first step that isn't done, ignoring messages from before the lab was last started or reset.
  * @param allMessages the first message of each thread, oldest first
+ * @param doneCount how many steps are known to be done, although `allMessages` may be too recent to show it
  */
-export function findTourProgress(allMessages: readonly ChatMessage[], lab: Lab): TourProgress {
+export function findTourProgress(allMessages: readonly ChatMessage[], lab: Lab, doneCount = 0): TourProgress {
   const steps = stepsByScenario[lab.scenario]
   if (!steps) return { state: 'not-offered' }
 
   const messages = allMessages.filter(({ at = '' }) => Date.parse(at) >= lab.startedAt * 1000)
   for (const [index, planned] of steps.entries()) {
+    if (index < doneCount) continue
+
     const { state, step } = evaluateStep(planned, messages, lab)
     if (state !== 'done') return { state, step, number: index + 1, stepCount: steps.length }
   }
@@ -94,7 +97,8 @@ const evaluatorsByKind: Record<TourStep['kind'], (step: TourStep, messages: Chat
     const isAcknowledged = ({ message }: ChatMessage): boolean =>
       message.incident === incident && message.incidentState !== undefined && message.incidentState !== 'open'
     if (messages.some(isAcknowledged)) return 'done'
-    return isUserMessageFor(step, messages.at(-1)!) ? 'running' : 'ready'
+    const last = messages.at(-1)
+    return last && isUserMessageFor(step, last) ? 'running' : 'ready'
   },
 }
 

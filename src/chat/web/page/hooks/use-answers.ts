@@ -58,7 +58,10 @@ function listAnswers({ card, earlierIds }: Press, threads: readonly Thread[]): C
     .map(listMessages)
     .find((messages) => messages.some(({ id, replacedIds }) => id === card.id || replacedIds?.includes(card.id)))
   const inThread = clickedThread?.filter((listed) => isNew(listed) || isDecided(listed)) ?? []
-  const newCards = threads.map((thread) => thread.card).filter(isNew)
+  // Skip the older cards that have been loaded since the click.
+  const newCards = threads
+    .map((thread) => thread.card)
+    .filter((other) => isNew(other) && (other.at ?? '') >= (card.at ?? ''))
   const answers = inThread.length > 0 ? inThread : newCards.slice(0, 1)
 
   // The conversation has moved on if a user has typed something or an unrelated card, such as an incident, has arrived.

@@ -2,90 +2,141 @@
  * Holds the state of the open channel: its messages, the connection state, the position of the "new messages" divider,
  * and what screen readers should announce. The networking is in follow.ts.
  */
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { type ConnectionState, follow } from '../follow.ts'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { type ConnectionState, Subscription } from '../follow.ts'
 import { merge, newestOf, type Timeline } from '../timeline.ts'
 import type { ApiError, ChatMessage } from '../wire.ts'
 
 export interface Channel {
+  /** The messages that have been loaded. Those before `from` are only the ones that something newer refers to. */
   timeline: Timeline
+  /** The time (ISO 8601) from which the timeline has every message, or `undefined` if there are no earlier ones. */
+  from: string | undefined
+  /** The IDs for which a whole thread has been loaded. */
+  loadedThreads: readonly string[]
   link: ConnectionState
   /** Why the channel can't be read, or `undefined` if it can. */
   fault: ApiError | undefined
   /** The latest new message or state change since the channel was opened, for screen readers. */
   news: ChatMessage | undefined
-  /** The ID of the first card that was posted while the user was away. */
-  firstUnread: string | undefined
+  /** The post times (ISO 8601) of the last message before the user was away, and of the newest when they returned. */
+  away: { after: string; until: string } | undefined
   /** Whether the server has lost messages that the page was showing. Cleared by the bot's next message. */
   isHistoryReplaced: boolean
 }
 
 const initialState: Channel = {
   timeline: new Map(),
+  from: undefined,
+  loadedThreads: [],
   link: 'connecting',
   fault: undefined,
   news: undefined,
-  firstUnread: undefined,
+  away: undefined,
   isHistoryReplaced: false,
 }
 
+interface OpenChannel extends Channel {
+  /** The ID of the first card that was posted while the user was away. */
+  firstUnread: string | undefined
+  /** Retries a channel that couldn't be read. */
+  reconnect(): void
+  loadEarlier(): void
+}
+
 /**
- * Subscribes to a channel. Call the returned `reconnect` to retry a channel that couldn't be read.
+ * Subscribes to a channel.
  * @param readUntil the post time (ISO 8601) of the newest message that the user has seen in the channel
+ * @param thread the ID of a thread to load as a whole
  */
-export function useChannel(channel: string, readUntil: string | undefined): Channel & { reconnect(): void } {
+export function useChannel(channel: string, readUntil: string | undefined, thread?: string): OpenChannel {
   const [state, setState] = useState(initialState)
-  const reconnect = useRef(() => {})
+  const subscription = useRef<Subscription | undefined>(undefined)
   useEffect(() => {
+    const update = (change: (previous: Channel) => Partial<Channel>): void =>
+      setState((previous) => ({ ...previous, ...change(previous) }))
+    const unread = new UnreadTracker(readUntil)
     setState(initialState)
-    let newest = readUntil ?? ''
-    /** Messages after this time in the next batch count as unread. Set initially and whenever the page is hidden. */
-    let seenUntil = readUntil
-    const handleVisibilityChange = () => {
-      if (document.visibilityState === 'hidden') seenUntil = newest
-    }
-    document.addEventListener('visibilitychange', handleVisibilityChange)
-    const subscription = follow(channel, {
-      onMessages(messages, isFirst) {
-        // Only the first batch after opening the channel or returning to the page moves the "new messages" divider.
-        const until = seenUntil
-        seenUntil = undefined
-        newest = newestOf([{ at: newest }, ...messages])
-        const unread = until === undefined ? undefined : findFirstPostedAfter(messages, until)
-        setState((previous) => {
-          const news = isFirst ? undefined : messages.findLast((message) => shouldAnnounce(message, previous.timeline))
+    document.addEventListener('visibilitychange', unread.handleVisibilityChange)
+
+    subscription.current = new Subscription(channel, {
+      onNewest({ kind, messages, from }) {
+        const timeline = merge(new Map(), messages)
+        const moved = unread.take(messages)
+        update(() => ({ timeline, from, loadedThreads: [], isHistoryReplaced: kind === 'lost', ...moved }))
+      },
+      onEarlier: ({ messages, from }) => update(({ timeline }) => ({ timeline: merge(timeline, messages), from })),
+      onThread: (id, messages) =>
+        update(({ timeline, loadedThreads }) => ({
+          timeline: merge(timeline, messages),
+          loadedThreads: [...loadedThreads, id],
+        })),
+      onChanges(messages) {
+        const moved = unread.take(messages)
+        update((previous) => {
+          const news = messages.findLast((message) => shouldAnnounce(message, previous.timeline))
           return {
-            ...previous,
-            timeline: merge(previous.timeline, messages),
-            firstUnread: until === undefined ? previous.firstUnread : unread?.id,
+            timeline: messages.length === 0 ? previous.timeline : merge(previous.timeline, messages),
             news: news ?? previous.news,
             isHistoryReplaced: previous.isHistoryReplaced && !news,
+            ...moved,
           }
         })
       },
-      onWithdrawn(id) {
-        const without = (timeline: Timeline): Timeline => new Map([...timeline].filter(([key]) => key !== id))
-        setState((previous) => ({ ...previous, timeline: without(previous.timeline) }))
-      },
-      onHistoryReplaced: () => setState({ ...initialState, isHistoryReplaced: true }),
-      onLink: (link) => setState((previous) => ({ ...previous, link })),
-      onFault: (fault) => setState((previous) => ({ ...previous, fault })),
+      onWithdrawn: (id) =>
+        update(({ timeline }) => ({ timeline: new Map([...timeline].filter(([key]) => key !== id)) })),
+      onLink: (link) => update(() => ({ link })),
+      onFault: (fault) => update(() => ({ fault })),
     })
-    reconnect.current = subscription.reconnect
     return () => {
-      document.removeEventListener('visibilitychange', handleVisibilityChange)
-      subscription.stop()
+      document.removeEventListener('visibilitychange', unread.handleVisibilityChange)
+      subscription.current?.stop()
     }
   }, [channel])
-  return { ...state, reconnect: () => reconnect.current() }
+
+  useEffect(() => {
+    if (thread !== undefined && state.link === 'live') void subscription.current?.loadThread(thread)
+  }, [thread, state.link, state.from])
+
+  return {
+    ...state,
+    firstUnread: useMemo(() => findFirstUnread(state), [state.timeline, state.away]),
+    reconnect: () => subscription.current?.reconnect(),
+    loadEarlier: () => void subscription.current?.loadEarlier(),
+  }
 }
 
-/** Returns the bot's first top-level card that was posted after the given time. */
-function findFirstPostedAfter(messages: readonly ChatMessage[], after: string): ChatMessage | undefined {
-  const posted = messages.filter(
-    ({ at = '', author, threadId, message }) => author === 'quorum' && !threadId && !message.replacedBy && at > after,
-  )
-  return posted.sort((a, b) => (a.at ?? '').localeCompare(b.at ?? ''))[0]
+/** Works out which messages were posted while the user was away. */
+class UnreadTracker {
+  #newest: string
+  /** Messages after this time in the next batch count as unread. Set initially and whenever the page is hidden. */
+  #seenUntil: string | undefined
+
+  constructor(readUntil: string | undefined) {
+    this.#newest = readUntil ?? ''
+    this.#seenUntil = readUntil
+  }
+
+  readonly handleVisibilityChange = (): void => {
+    if (document.visibilityState === 'hidden') this.#seenUntil = this.#newest
+  }
+
+  /** Notes a batch. Only the first one after opening the channel or returning to the page moves the divider. */
+  take(messages: readonly ChatMessage[]): Partial<Channel> {
+    const after = this.#seenUntil
+    this.#seenUntil = undefined
+    this.#newest = newestOf([{ at: this.#newest }, ...messages])
+    return after === undefined ? {} : { away: { after, until: this.#newest } }
+  }
+}
+
+/** Returns the bot's first top-level card that was posted while the user was away, once the page has reached it. */
+function findFirstUnread({ timeline, away, from = '' }: Channel): string | undefined {
+  if (!away || from > away.after) return undefined
+
+  const isUnread = ({ at = '', author, threadId, message }: ChatMessage): boolean =>
+    author === 'quorum' && !threadId && !message.replacedBy && at > away.after && at <= away.until
+  return [...timeline.values()].find(isUnread)?.id
 }
 
 /** Returns whether to announce the message: it is from the bot, and is either new or has changed state. */
