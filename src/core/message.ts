@@ -313,7 +313,7 @@ export interface Action {
   offeredTo?: ButtonUsers
 }
 
-/** The users of a button, who must meet every condition that is set. */
+/** The users of a button. If `user` isn't set, they must meet each of the other conditions. */
 export interface ButtonUsers {
   /** The lowest role that can use the button, if that isn't the role of its command. */
   role?: Role

@@ -72,7 +72,7 @@ export async function withUsableButtons(
 async function canUse(action: Action, reader: CardReader, services: ButtonServices): Promise<boolean> {
   const { access } = services
   const { user, except, below } = action.offeredTo ?? {}
-  if (user !== undefined && !access.samePerson(user, reader.identity)) return false
+  if (user !== undefined) return access.samePerson(user, reader.identity)
   if (except !== undefined && access.samePerson(except, reader.identity)) return false
 
   const need = findNeed(action, reader, services)

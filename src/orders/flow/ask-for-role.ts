@@ -99,7 +99,7 @@ export async function withAskButton(
   // If a click was rejected, reuse its card's timestamp, so that the request refers to the same guests.
   const clickedCard = action && (await services.outbox.find(thread))
   // Without `offeredTo`, a chat would hide the button from everybody who lacks the role of its command.
-  const offeredTo = { user: attempt.identity, role: 'viewer' } as const
+  const offeredTo = { user: attempt.identity }
   const button: Action = { id: toAskAction(role), label, line, style: 'primary', offeredTo }
   const message: Message = { ...refusal.message, actions: [button] }
 
