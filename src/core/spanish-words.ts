@@ -321,6 +321,8 @@ export const keywords = parseWordLists({
   group: 'none',
   may: 'see power console snapshot backup migrate configure audit',
   nodes: 'all',
+  notes: 'none',
+  pool: 'none',
   prefer: 'none',
   tags: 'none',
 })

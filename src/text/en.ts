@@ -169,11 +169,8 @@ export const en = {
     formText: 'Still missing: {missing}.',
     nameInUse:
       'The name {name} is already in use by VMID {vmids}. Two guests with one name can only be told apart by VMID.',
-    confirmText: 'Nothing has been done yet. {asker} must confirm within {minutes} minutes.',
     needsApproval: 'A colleague must approve.',
     needsApprovals: '{count} colleagues must approve.',
-    approveText:
-      'Confirmed by {asker}. Approvals still needed: {count}, from people with the role {role}: {who}. Expires in {minutes} minutes.',
     decision: 'Decision',
     confirmedBy: 'Confirmed by {who}',
     retriedBy: 'Started again by {who}',
@@ -338,9 +335,6 @@ export const en = {
         'ha-draft': 'HA rules that have no guests yet: `ha rules`',
       },
     },
-    headTitle: 'Audit trail: head of {day}',
-    headText:
-      'Keep this line to detect later whether entries were removed or rewritten: `audit verify head:{head}` here, or `quorum audit verify --head {head}` on the server.',
     head: 'Head',
   },
   /** The web pages for signing in and for entering a secret. */

@@ -304,7 +304,7 @@ export const errorsEn = {
   },
   'bad-head': {
     says: '"{given}" is not the head of an audit trail, which is a number, a dot and 43 characters.',
-    hint: 'Copy it from the daily message in the channel.',
+    hint: "Copy it from Quorum's log, or from the result of an earlier check.",
   },
   'redis-gone': {
     says: 'Redis does not answer or cannot store anything. Nothing was done.',

@@ -249,7 +249,7 @@ export const errorsEs = defineTranslation(errorsEn, {
   },
   'bad-head': {
     says: '«{given}» no es un sello de la auditoría: un número, un punto y 43 caracteres.',
-    hint: 'Cópialo del mensaje diario del canal.',
+    hint: 'Cópialo del log de Quorum o del resultado de una revisión anterior.',
   },
   'redis-gone': {
     says: 'Redis no responde o no puede guardar nada. No se hizo nada.',

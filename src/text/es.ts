@@ -163,11 +163,8 @@ export const es = defineTranslation(en, {
     formText: 'Todavía falta: {missing}.',
     nameInUse:
       'El nombre {name} ya lo usa el VMID {vmids}. Dos guests con el mismo nombre solo se distinguen por su VMID.',
-    confirmText: 'Todavía no se hizo nada. {asker} tiene {minutes} minutos para confirmar.',
     needsApproval: 'Otra persona debe aprobarlo.',
     needsApprovals: 'Otras {count} personas deben aprobarlo.',
-    approveText:
-      'Confirmado por {asker}. Aprobaciones que faltan: {count}, de personas con el rol {role}: {who}. Vence en {minutes} minutos.',
     decision: 'Decisión',
     confirmedBy: 'Confirmado por {who}',
     retriedBy: 'Reintentado por {who}',
@@ -326,9 +323,6 @@ export const es = defineTranslation(en, {
         'ha-draft': 'Reglas de HA que aún no tienen VMs ni contenedores: `ha rules`',
       },
     },
-    headTitle: 'Auditoría: sello del {day}',
-    headText:
-      'Guarda esta línea para detectar después si alguien eliminó o reescribió entradas: `audit verify head:{head}` aquí, o `quorum audit verify --head {head}` en el servidor.',
     head: 'Sello',
   },
   pages: {

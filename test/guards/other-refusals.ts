@@ -69,6 +69,7 @@ const rights = codes(`
   join-not-simulated join-other-fingerprint last-admin no-access-token not-allowed private-key realm-changed
   realm-other realm-ours realm-taken restore-needs-root root-password root-second-factor
   root-untrusted startup-outside-pools team-changed url-local
+  pool-move-outside-pools pool-privilege reserved-in-notes secret-in-notes
   create-mistyped-password entered-root-password second-factor-in-job
 `)
 
