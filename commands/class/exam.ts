@@ -56,7 +56,7 @@ export default defineCommand({
         title: translate('title'),
         text: gradebookStrings[caller.language].examStates[state],
         fields: [...unfinishedFields, ...withoutGrade],
-        actions: [commandButton(`class exam ${next}`, translate(`${next}Button`))],
+        actions: [{ ...commandButton(`class exam ${next}`, translate(`${next}Button`)), style: 'primary' }],
       })
     }
 

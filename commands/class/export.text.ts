@@ -3,6 +3,7 @@
 import type { Example } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { teacherErrors } from '../../src/features/course/classroom/teaching.ts'
+import { unloadedErrors } from '../../src/features/course/classroom/unloaded-lessons.ts'
 
 export const text = defineTexts({
   en: {
@@ -31,6 +32,7 @@ export const text = defineTexts({
     },
     errors: {
       ...teacherErrors.en,
+      ...unloadedErrors.en,
       'no-identifiers': {
         says: 'No student has an identifier that {system} knows.',
         hint: 'Start quorum class with --roster FILE and the list from {system}; progress is kept. For grades by name: `/pve class export grades`',
@@ -64,6 +66,7 @@ export const text = defineTexts({
     },
     errors: {
       ...teacherErrors.es,
+      ...unloadedErrors.es,
       'no-identifiers': {
         says: 'Ningún estudiante tiene un identificador que {system} conozca.',
         hint: 'Inicia quorum class con --roster ARCHIVO y la lista de {system}; el progreso se conserva. Para las notas por nombre: `/pve class export grades`',

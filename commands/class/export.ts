@@ -11,8 +11,8 @@ import { writeCanvasFile, writeMoodleFile } from '../../src/features/course/clas
 import { isListed } from '../../src/features/course/class-list/listing.ts'
 import { classGradesTable, gradeStudent } from '../../src/features/course/classroom/gradebook.ts'
 import { resultsCsv } from '../../src/features/course/classroom/results.ts'
-import { teacherIdentity } from '../../src/features/course/classroom/student-files.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
+import { listUnloadedLessons } from '../../src/features/course/classroom/unloaded-lessons.ts'
 import { writeWorkbook } from '../../src/features/course/classroom/workbook.ts'
 import { examples, text } from './export.text.ts'
 
@@ -42,15 +42,17 @@ export default defineCommand({
     const { what, tz = caller.tz } = args
     if (!isTimeZone(tz)) throw userError('unknown-zone', { given: tz })
 
+    const records = teaching.students()
+    const unloaded = listUnloadedLessons(records, lessons)
+    if (unloaded.length > 0) throw userError('lessons-not-loaded', { names: unloaded.join(', ') })
+
     if (what === 'results') {
-      const text = resultsCsv(teaching.students(), lessons, language)
+      const text = resultsCsv(records, lessons, language)
       return answerPrivately({ title: translate('results'), files: [{ name: translate('resultsFile'), text }] })
     }
 
     if (what === 'moodle' || what === 'canvas') {
       const { system, write } = importers[what]
-      // The teacher has a student record too if they have tried out a lesson.
-      const records = teaching.students().filter(({ identity }) => identity !== teacherIdentity)
       const { text, keyHeading, included } = write(records, lessons, language)
       if (included.length === 0) throw userError('no-identifiers', { system })
 
@@ -71,8 +73,8 @@ export default defineCommand({
     }
 
     // The remaining case is `grades`: the .xlsx gradebook, with a plain-text preview of its table.
-    const students = teaching.students().map((student) => gradeStudent(student, lessons))
-    const workbook = await writeWorkbook(students, lessons, { language, tz })
+    const students = records.map((student) => gradeStudent(student, lessons))
+    const workbook = await writeWorkbook(records, lessons, { language, tz })
     const { columns, rows } = classGradesTable(students, language)
     const preview = [columns, ...rows].map((cells) => cells.join(' | ')).join('\n')
     return answerPrivately({

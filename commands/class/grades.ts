@@ -3,20 +3,20 @@
  * shows the points, hints and minutes behind that student's grades.
  */
 import { z } from 'zod'
-import { answerPrivately, defineCommand } from '../../src/core/command.ts'
-import { commandButton } from '../../src/core/message.ts'
+import { answerPrivately, defineCommand, type Plan } from '../../src/core/command.ts'
+import { commandButton, type Message } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findStudent } from '../../src/features/course/classroom/find-student.ts'
 import {
   classGradesTable,
   explainSigns,
   failedSign,
-  gradebookStrings,
   gradeStudent,
   studentGradesCard,
 } from '../../src/features/course/classroom/gradebook.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
-import { describePassMark } from '../../src/features/course/verdict.ts'
+import { describeUnloadedLessons } from '../../src/features/course/classroom/unloaded-lessons.ts'
+import { describePassMark, verdictStrings } from '../../src/features/course/verdict.ts'
 import { examples, text } from './grades.text.ts'
 
 export default defineCommand({
@@ -32,8 +32,12 @@ export default defineCommand({
     const { lessons } = teaching
     const { language } = caller
 
+    const warning = describeUnloadedLessons(teaching.students(), lessons, language)
+    const showGrades = (card: Message): Plan =>
+      answerPrivately(warning ? { ...card, state: 'warning', text: `${warning}\n\n${card.text}`, actions: [] } : card)
+
     if (args.student !== undefined) {
-      return answerPrivately(studentGradesCard(findStudent(teaching, args.student), lessons, language))
+      return showGrades(studentGradesCard(findStudent(teaching, args.student), lessons, language))
     }
 
     // Leave out the built-in lesson that prepares for the exam. It has no challenge, so it has no grade.
@@ -44,14 +48,15 @@ export default defineCommand({
     const text = [
       `${translate('order')} ${describePassMark(language)}`,
       [...explainSigns(language), translate('failed', { sign: failedSign })].join('; '),
-      gradebookStrings[language].meanRule,
+      verdictStrings[language].meanRule,
       translate('details'),
     ].join('\n')
-    return answerPrivately({
+    return showGrades({
       title: translate('title'),
+      state: 'info',
       text,
       table: classGradesTable(rows, language),
-      actions: [commandButton('class export grades', translate('export'))],
+      actions: [{ ...commandButton('class export grades', translate('export')), style: 'primary' }],
     })
   },
 })

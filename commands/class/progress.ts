@@ -1,7 +1,7 @@
 /** The `class progress` command, which privately shows a teacher the lesson that each student is working on. */
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
-import { commandButton } from '../../src/core/message.ts'
+import { courseButtons } from '../../src/features/course/cards.ts'
 import { gradebookStrings } from '../../src/features/course/classroom/gradebook.ts'
 import { progressTable } from '../../src/features/course/classroom/results.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
@@ -21,10 +21,10 @@ export default defineCommand({
     const examState = gradebookStrings[caller.language].examStates[teaching.exam.state()]
     if (students.length === 0) return answerPrivately({ title, text: `${translate('none')}\n${examState}` })
 
-    const actions = [
-      commandButton('class export', translate('export')),
-      commandButton('class grades', translate('grades')),
-    ]
+    const actions = courseButtons([
+      { line: 'class grades', label: translate('grades') },
+      { line: 'class export', label: translate('export') },
+    ])
     return answerPrivately({
       title,
       text: `${translate('note')}\n${examState}`,

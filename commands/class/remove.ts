@@ -4,9 +4,11 @@
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { isListed } from '../../src/features/course/class-list/listing.ts'
+import { isListed, listIdentifiers } from '../../src/features/course/class-list/listing.ts'
 import { findStudent } from '../../src/features/course/classroom/find-student.ts'
+import { findAccount } from '../../src/features/course/classroom/student-files.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { examples, text } from './remove.text.ts'
 
@@ -24,10 +26,11 @@ export default defineCommand({
     const warnings = [translate('lost')]
     if (isListed(student)) warnings.push(translate('listed'))
 
-    const { name, identity } = student
+    const { name, identity, listing } = student
+    const account = listing ? listIdentifiers(listing).join(' · ') : findAccount(student)
     return planAction({
       title: translate('will', { name }),
-      fields: [{ name: translate('account'), value: identity }],
+      fields: optionalField(translate('account'), account),
       warnings,
       // The confirmation is only valid as long as the typed name refers to this account.
       state: identity,

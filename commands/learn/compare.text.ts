@@ -20,8 +20,7 @@ export const text = defineTexts({
       tie: 'Tie with {points} points: {names}',
       method:
         'Each score, from 1 to 3, is multiplied by its weight. A weight that you leave out is 1. The scores are from a 2023 thesis at the Universidad del Azuay.',
-      criterion: 'Criterion',
-      weight: 'Weight',
+      criterion: 'Criterion:weight',
       total: 'Weighted total',
     },
     errors: {
@@ -45,8 +44,7 @@ export const text = defineTexts({
       tie: 'Empate con {points} puntos: {names}',
       method:
         'Cada puntaje, de 1 a 3, se multiplica por su peso. El peso que no indicas vale 1. Los puntajes son de una tesis de 2023 de la Universidad del Azuay.',
-      criterion: 'Criterio',
-      weight: 'Peso',
+      criterion: 'Criterio:peso',
       total: 'Total ponderado',
     },
     errors: {

@@ -13,6 +13,7 @@ import { draw } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { criteria, findWinners, hypervisors, totalOf } from '../../src/features/course/platforms.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
+import { spellKey } from '../../src/syntax/spanish-arguments.ts'
 import { examples, text } from './compare.text.ts'
 
 const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
@@ -41,13 +42,13 @@ export default defineCommand({
       points: totalOf(winners[0]!, weights),
     })
 
-    const columns = [translate('criterion'), translate('weight'), ...hypervisors.map(({ name }) => name)]
+    const columns = [translate('criterion'), ...hypervisors.map(({ name }) => name)]
     const rows = criteria.map((criterion) => [
-      text[language].args[criterion],
-      `${criterion}:${weights[criterion]}`,
+      // One short column has the criterion and its weight as they are typed, so that the matrix fits on a phone.
+      `${spellKey(criterion, language)}:${weights[criterion]}`,
       ...hypervisors.map(({ scores }) => String(scores[criterion])),
     ])
-    rows.push([translate('total'), '-', ...hypervisors.map((platform) => String(totalOf(platform, weights)))])
+    rows.push([translate('total'), ...hypervisors.map((platform) => String(totalOf(platform, weights)))])
     const alt = hypervisors.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
 
     // Return an action rather than a plain reply, because it updates the student's progress.

@@ -28,7 +28,7 @@ export default defineCommand({
     const { cluster } = requireStudent(services)
     const node = findAnyNode(cluster.nodes(), args.node, practiceCluster).name
     return changeLab(translate(`will-${args.what}`, { node }), async () => {
-      cluster.change({ kind: `cut-${args.what}`, node })
+      await cluster.change({ kind: `cut-${args.what}`, node })
       return {
         title: translate(args.what, { node }),
         state: 'ok',

@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'
-import { averageGrade, isPassing, markExam } from '../../src/features/course/grades.ts'
+import { averageGrades, isPassing, markExam } from '../../src/features/course/grades.ts'
 import { guidedQuestionCard, planLesson } from '../../src/features/course/parts/guided.ts'
 import {
   findNextLesson,
@@ -57,7 +57,8 @@ export default defineCommand({
     const examGrade = markExam(progress)?.grade
     if (examGrade === undefined) paragraphs.push(translate('exam'))
 
-    const isCoursePassed = isPassing(averageGrade(progress, lessons)) && examGrade !== undefined && isPassing(examGrade)
+    const isExamPassed = examGrade !== undefined && isPassing(examGrade)
+    const isCoursePassed = isExamPassed && averageGrades(progress, lessons).final.isPassed
 
     return answer({
       title: translate(isCoursePassed ? 'complete' : 'guidedComplete', { count: listRequired(lessons).length }),

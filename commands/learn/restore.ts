@@ -35,7 +35,7 @@ export default defineCommand({
     if (node !== undefined && !selectedNodes.some(isDisconnected)) {
       const title = translate('inserted', { node })
       return changeLab(title, async () => {
-        cluster.change({ kind: 'insert-disk', node })
+        await cluster.change({ kind: 'insert-disk', node })
         return { title, state: 'ok', text: translate('goesOn') }
       })
     }
@@ -47,9 +47,9 @@ export default defineCommand({
     const title = translate('title', { nodes: nodes.join(', ') })
     return changeLab(title, async () => {
       for (const node of nodes) {
-        cluster.change({ kind: 'restore-disk', node })
-        cluster.change({ kind: 'restore-network', node })
-        cluster.change({ kind: 'restore-power', node })
+        await cluster.change({ kind: 'restore-disk', node })
+        await cluster.change({ kind: 'restore-network', node })
+        await cluster.change({ kind: 'restore-power', node })
       }
       return { title, state: 'ok', text: translate('watch') }
     })

@@ -5,7 +5,8 @@
  * We read cluster members through the API. A standalone host doesn't know our API token, so a worker process with its
  * root password inspects it instead. Without such a worker, its results are unknown.
  *
- * Each finding has a topic and a verdict. The table has one row per topic, with the worst verdict among all nodes.
+ * Each finding has a topic and a verdict. The table has one row per topic, with the worst verdict among all nodes,
+ * worst first. A topic that needs attention also gets a field with what to do and what is required.
  */
 import { z } from 'zod'
 import { listSpareFields, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
@@ -25,7 +26,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { interpolateUnchecked } from '../../src/core/language.ts'
-import type { Message } from '../../src/core/message.ts'
+import type { Field, Message, Table } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
@@ -73,15 +74,17 @@ export default defineCommand({
     const countFindings = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
 
+    const { table, advice } = describeTopics(findings, standaloneNames, strings)
     const card: Message = {
       title:
         selectedNode === undefined
           ? translate('title', { cluster, ...counts })
           : translate('titleOne', { node: selectedNode, ...counts }),
       state: chooseCardState(counts),
-      table: tabulateTopics(findings, standaloneNames, strings),
+      fields: advice,
+      table,
     }
-    if (spares.length > 0) card.fields = listSpareFields(spares, strings)
+    if (spares.length > 0) card.fields = [...advice, ...listSpareFields(spares, strings)]
     if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
     return answer(card)
   },
@@ -119,8 +122,14 @@ function chooseCardState({
   return unknown > 0 ? 'info' : 'ok'
 }
 
-/** Builds the table with one row per topic: the worst result, what was found, what is required, and what to do. */
-function tabulateTopics(findings: readonly NodeFinding[], standaloneNames: readonly string[], strings: Strings) {
+const worstFirst: readonly Verdict[] = ['fail', 'warn', 'unknown', 'pass']
+
+/** Builds the table of results and the fields with advice. The table has three columns, so that it fits on a phone. */
+function describeTopics(
+  findings: readonly NodeFinding[],
+  standaloneNames: readonly string[],
+  strings: Strings,
+): { table: Table; advice: Field[] } {
   const texts = strings.hosts
 
   // A finding's `found` and `todo` are the keys of two texts: what was measured, and what to do about it.
@@ -134,22 +143,23 @@ function tabulateTopics(findings: readonly NodeFinding[], standaloneNames: reado
     return fillFinding(adviceTexts[finding.todo], finding)
   }
 
-  const checkedTopics = topics.filter((topic) => findings.some((finding) => finding.topic === topic))
-  const rows = checkedTopics.map((topic) => {
-    const topicFindings = findings.filter((finding) => finding.topic === topic)
-    const worstVerdict = findWorstVerdict(topicFindings.map(({ verdict }) => verdict))
-    const { name, minimum, optimal } = texts.topics[topic]
-    return [
-      name,
-      { text: strings.verdicts[worstVerdict], tone: verdictTones[worstVerdict] },
-      groupNodesByText(topicFindings, describeResult, texts.all),
-      `${minimum} / ${optimal}`,
-      groupNodesByText(topicFindings, describeAdvice, texts.all),
-    ]
-  })
+  const results = topics
+    .map((topic) => ({ ...texts.topics[topic], own: findings.filter((finding) => finding.topic === topic) }))
+    .filter(({ own }) => own.length > 0)
+    .map((result) => ({ ...result, verdict: findWorstVerdict(result.own.map(({ verdict }) => verdict)) }))
+    .sort((a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict))
 
   const { labels } = texts
-  return tableOf([labels.topic, labels.result, labels.found, labels.wanted, labels.todo], rows)
+  const rows = results.map(({ name, verdict, own }) => [
+    name,
+    { text: strings.verdicts[verdict], tone: verdictTones[verdict] },
+    groupNodesByText(own, describeResult, texts.all),
+  ])
+  const advice = results.flatMap(({ name, minimum, optimal, own }): Field[] => {
+    const todo = groupNodesByText(own, describeAdvice, texts.all)
+    return todo === '' ? [] : [{ name, value: `${todo}\n${labels.wanted}: ${minimum} / ${optimal}` }]
+  })
+  return { table: tableOf([labels.topic, labels.result, labels.found], rows), advice }
 }
 
 /** The keys of a finding's values that hold a size in bytes. */

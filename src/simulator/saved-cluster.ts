@@ -3,13 +3,14 @@
  * saved like this while it isn't in use.
  *
  * All plain data in `SimCluster` is saved, including fields that are added later. Timers and running code can't be
- * saved, so the caller first runs the cluster until it is idle (`settle`). After a restore, the HA daemons start again
- * from the saved configuration.
+ * saved, so the caller checks `canSave`, or runs the cluster until it is idle (`settle`). After a restore, boots
+ * continue and the HA daemons start again from the saved configuration.
  */
 import { randomInt } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import { createRandom } from './base/random.ts'
 import { isBootTask, startGuestsAtBoot } from './endpoints/guests/node-guests.ts'
+import { resumeNode } from './endpoints/nodes/node-power.ts'
 import { emit, isQuorate, isRunning, type SimCluster, type SimNode } from './model/model.ts'
 import type { TaskRecord } from './model/task-record.ts'
 import { createSharedSimOptions } from './side-by-side.ts'
@@ -27,15 +28,20 @@ interface SavedCluster {
   >
 }
 
-/** Returns whether no task, boot or corosync timeout is in progress. They all wait on timers, which can't be saved. */
-export const isIdle = (cluster: SimCluster): boolean => cluster.nodes.every((node) => isNodeIdle(cluster, node))
+/** Returns whether no task or shutdown is in progress. Those are running code, which a restore can't continue. */
+export const canSave = (cluster: SimCluster): boolean => cluster.nodes.every((node) => canSaveNode(cluster, node))
 
-function isNodeIdle(cluster: SimCluster, node: SimNode): boolean {
-  if (node.power === 'booting' || node.power === 'stopping' || node.bootAwaits) return false
-
+function canSaveNode(cluster: SimCluster, node: SimNode): boolean {
   // Ignore a `startall` task that is waiting for quorum, since it may wait forever. A restore starts it again.
   const waitsForQuorum = (task: TaskRecord) => isBootTask(task) && !isQuorate(cluster, node)
-  if (node.tasks.some((task) => isTaskRunning(task) && !waitsForQuorum(task))) return false
+  return node.power !== 'stopping' && !node.tasks.some((task) => isTaskRunning(task) && !waitsForQuorum(task))
+}
+
+/** Returns whether no task, shutdown, boot or corosync timeout is in progress. */
+export const isIdle = (cluster: SimCluster): boolean => canSave(cluster) && cluster.nodes.every(isNodeSettled)
+
+function isNodeSettled(node: SimNode): boolean {
+  if (node.power === 'booting' || node.bootAwaits) return false
 
   // Corosync's membership must have caught up with the node's power and network state.
   return node.member === (isRunning(node) && node.network === 'up')
@@ -48,7 +54,7 @@ export async function settle(cluster: SimCluster): Promise<void> {
   for (let seconds = 0; seconds < maxSettleSeconds && !isIdle(cluster); seconds++) await cluster.clock.advance(1)
 }
 
-/** Serializes an idle cluster. We use V8's format because it preserves maps and objects that several nodes share. */
+/** Serializes a cluster. We use V8's format because it preserves maps and objects that several nodes share. */
 export function saveCluster({ seed, ca, cluster }: RunningSim): Buffer {
   const { clock, random, hashOrder, listeners, harms, ha, intercept, onIgnoredParam, ...data } = cluster
   return serialize({ seed, ca, nowSeconds: clock.now(), data } satisfies SavedCluster)
@@ -75,7 +81,8 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   }
 
   const scenario = { name: data.scenario, hosts: data.nodes, fill }
-  const sim = await startSim({ ...(await createSharedSimOptions()), seed, pve: data.pve.version, scenario })
+  const options = { seed, pve: data.pve.version, scenario, secondsBehind: haStartSeconds }
+  const sim = await startSim({ ...(await createSharedSimOptions()), ...options })
   sim.ca = ca
 
   // Every node's server starts out listening. This event closes those of the nodes that are off.
@@ -96,8 +103,10 @@ export async function rewindCluster(sim: RunningSim, bytes: Buffer): Promise<voi
   await sim.cluster.clock.advance(haStartSeconds)
 }
 
-/** Replaces a `startall` task that was waiting for quorum when the cluster was saved with a new one. */
+/** Continues a node's boot. A `startall` task that was waiting for quorum is replaced with a new one. */
 function resumeBoot(cluster: SimCluster, node: SimNode): void {
+  resumeNode(cluster, node)
+
   const waitingTask = node.tasks.find((task) => isBootTask(task) && isTaskRunning(task))
   if (!waitingTask) return
 

@@ -57,6 +57,8 @@ export interface SimOptions {
   authorities?: NodeCertificate[]
   /** Simulated seconds per real second, from 0 to 1000. @default 1 */
   speed?: number
+  /** Starts the clock this far in the past, for a caller that is about to advance it. @default 0 */
+  secondsBehind?: number
   /** Delays each response by this many real milliseconds. Set `cluster.answerDelayMs` to change it later. @default 0 */
   delayMs?: number
 }
@@ -95,7 +97,7 @@ export interface RunningSim {
 export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   const version = options.pve ?? '9.2'
   const seed = options.seed ?? randomInt(2 ** 31)
-  const clock = createClock({ speed: options.speed ?? 1 })
+  const clock = createClock({ speed: options.speed ?? 1, secondsBehind: options.secondsBehind ?? 0 })
   const random = createRandom(seed)
   // `bot`, `read` and `access` are the secrets of the three API tokens.
   const secrets: Secrets = {

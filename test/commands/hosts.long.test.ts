@@ -17,6 +17,7 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 
 const rowOf = ({ table }: Message, topic: string) => table?.rows.find(([name]) => name === topic)
+const adviceOf = ({ fields }: Message, topic: string) => fields?.find(({ name }) => name === topic)?.value
 
 test('node check compares each node with the requirements and says what to do', async () => {
   host('pve2').hardware.machine = 'ppc64le'
@@ -25,14 +26,14 @@ test('node check compares each node with the requirements and says what to do', 
   host('pve1').repositories = { 'no-subscription': true }
   const card = await harness.say('node check', 'viewer')
   expect(card).toMatchObject({ state: 'failed' })
-  expect(rowOf(card, 'Architecture')).toEqual([
-    'Architecture',
-    'FAIL',
-    'pve1, pve3: x86_64\npve2: ppc64le',
-    '64-bit (x86_64) / Intel EM64T or AMD64',
+  expect(rowOf(card, 'Architecture')).toEqual(['Architecture', 'FAIL', 'pve1, pve3: x86_64\npve2: ppc64le'])
+  expect(adviceOf(card, 'Architecture')?.split('\n')).toEqual([
     'pve2: Use another server: Proxmox VE runs on 64-bit Intel and AMD only.',
+    'Minimum / recommended: 64-bit (x86_64) / Intel EM64T or AMD64',
   ])
-  expect(rowOf(card, 'Virtualization')).toMatchObject({ 1: 'pass', 2: 'all: Intel VT (vmx)', 4: '' })
+  expect(adviceOf(card, 'Virtualization')).toBeUndefined()
+  expect([...new Set(card.table!.rows.map(([, result]) => result))]).toEqual(['FAIL', 'warning', 'pass'])
+  expect(rowOf(card, 'Virtualization')).toMatchObject({ 1: 'pass', 2: 'all: Intel VT (vmx)' })
   expect(rowOf(card, 'PCI passthrough')).toMatchObject({
     1: 'warning',
     2: 'pve1, pve2: on\npve3: off or not available',
@@ -56,8 +57,8 @@ test('node check includes the configured hosts that are in no cluster', async ()
   expect(rowOf(card, 'Online')?.[2]).toContain('pve4: yes, in no cluster')
   expect(rowOf(card, 'Online')).toMatchObject({
     2: expect.stringContaining('pve5: not measured'),
-    4: expect.stringContaining('quorum worker --root'),
   })
+  expect(adviceOf(card, 'Online')).toContain('quorum worker --root')
   expect(rowOf(card, 'Version')).toMatchObject({ 1: 'FAIL', 2: expect.stringContaining('pve4: 8.4.1') })
   expect(rowOf(card, 'Clock')?.[2]).toContain('pve4: 90 s ahead')
   const one = await harness.say('node check pve4', 'viewer')

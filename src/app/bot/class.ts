@@ -6,6 +6,7 @@
  */
 import { createHmac } from 'node:crypto'
 import { type Config, type Environment, loadConfig, loadKey } from '../../config.ts'
+import type { Language } from '../../core/language.ts'
 import { type ClassKeys, teacherIdentity } from '../classroom/admission.ts'
 import type { Host } from '../classroom/installation.ts'
 import { localMembership } from '../membership.ts'
@@ -19,7 +20,11 @@ interface ClassOptions {
   /** The maximum number of students. */
   size: number
   lessons: Host['lessons']
+  /** The language of the name under which the teacher appears. @default en */
+  language?: Language
 }
+
+const teacherNames: Record<Language, string> = { en: 'Teacher', es: 'Docente' }
 
 export async function startClass({
   environment,
@@ -27,6 +32,7 @@ export async function startClass({
   publicUrl,
   size,
   lessons,
+  language = 'en',
 }: ClassOptions): Promise<RunningBot & ClassKeys> {
   const key = loadKey({ dataDir: environment.dataDir, env: {} })
 
@@ -35,6 +41,7 @@ export async function startClass({
   const config: Config = {
     ...defaults,
     chat: { web: { listen, signIn: 'link' } },
+    people: [{ name: teacherNames[language], ids: [teacherIdentity] }],
     roles: [{ role: 'admin', who: [teacherIdentity] }],
     classroom: { students: [], teachers: [], size },
     oncall: { ...defaults.oncall, tz: Intl.DateTimeFormat().resolvedOptions().timeZone },

@@ -61,6 +61,8 @@ export class ClassDispatch {
     const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(line))
     if (seat === 'class-full') return decline(line, services, seat, { size: this.#registry.size })
 
+    // Roles can change, so look again with each line. The record is saved with its next change.
+    seat.record.isTeacher = await this.#registry.isOnlyTeacher(identity)
     await this.#registry.chats.copyLine(seat.record, typed)
 
     // The lab always replies in the student's own conversation, so redirect a message that was typed elsewhere.
@@ -115,7 +117,8 @@ export class ClassDispatch {
     const { access, outbox } = this.#services
     const { language } = await readLocaleForLine(line, this.#services)
     const name = access.nameOf(identity).replace(/^web:/, '')
-    const seat = await this.#registry.enroll({ identity, name, chatLanguage: language })
+    const isTeacher = await this.#registry.isOnlyTeacher(identity)
+    const seat = await this.#registry.enroll({ identity, name, chatLanguage: language, isTeacher })
 
     const target = conversationOf(identity)
     if (seat === 'class-full' || isCourseChannel(target)) return seat
@@ -151,6 +154,7 @@ export class ClassDispatch {
     } catch (error) {
       // Rethrow outages, so that the inbox retries the event once Redis is back.
       if (error instanceof Unavailable) throw error
+      if (seat.isClosed) return decline(event, services, 'not-started')
       await decline(event, services, 'lab-failed', { incident: services.report(error, { student: sender.identity }) })
     }
   }

@@ -7,7 +7,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Identity } from '../../core/roles.ts'
-import { type StudentRecord, studentsFolder } from '../../features/course/classroom/student-files.ts'
+import type { BullOutbox } from '../../engine/messaging/outbox.ts'
+import { endExamNotice } from '../../features/course/classroom/exam-notice.ts'
+import { isStudent, type StudentRecord, studentsFolder } from '../../features/course/classroom/student-files.ts'
 import { examClosedCard, examNoticeCard, type TeacherCard } from '../../features/course/classroom/teacher-cards.ts'
 import type { ClosingResult, ExamControl, TeacherAct } from '../../features/course/classroom/teaching.ts'
 import { type ExamState, findRunningAttempt, isInCountedExam, willCount } from '../../features/course/exam/attempt.ts'
@@ -53,9 +55,11 @@ interface Seats {
   find(identity: Identity): Seat | undefined
   /**
    * Posts a message to a student. `write` builds it in their language, and `act` identifies the teacher's command, so
-   * that repeating it posts no duplicate.
+   * that repeating it posts no duplicate. Returns the card's key.
    */
-  post(student: StudentRecord, write: TeacherCard, act: TeacherAct): Promise<void>
+  post(student: StudentRecord, write: TeacherCard, act: TeacherAct): Promise<string>
+  save(seat: Seat): Promise<void>
+  outbox: BullOutbox
 }
 
 export class ClassExam implements ExamControl {
@@ -72,21 +76,22 @@ export class ClassExam implements ExamControl {
   /** Opens the exam, and notifies the students whose next attempt will be graded. */
   async open(act: TeacherAct): Promise<void> {
     saveExamState(this.#folder, 'open')
-    await this.#seats.forEach(async ({ record }) => {
-      if (willCount(record.progress, 'open')) await this.#seats.post(record, examNoticeCard('open'), act)
+    await this.#seats.forEach(async (seat) => {
+      if (willCount(seat.record.progress, 'open')) await this.#notify(seat, 'open', act)
     })
   }
 
-  /** Closes the exam, and hands in every graded attempt that is still in progress. */
+  /** Closes the exam, withdraws the notices that it counts, and hands in every graded attempt that is still in progress. */
   async close(act: TeacherAct): Promise<ClosingResult> {
     saveExamState(this.#folder, 'closed')
 
     const handedInNames: string[] = []
     const failedNames = await this.#seats.forEach(async (seat) => {
+      const { record } = seat
+      await endExamNotice(record, 'closed', this.#seats.outbox)
       if ((await endCountedExam(seat)) === 'had-none') return
 
-      const { record } = seat
-      handedInNames.push(record.name)
+      if (isStudent(record)) handedInNames.push(record.name)
       await this.#seats.post(record, examClosedCard(record.progress), act)
     })
     return { handedInNames: handedInNames.sort(), failedNames }
@@ -97,7 +102,17 @@ export class ClassExam implements ExamControl {
     if (!seat) throw new Error('the student has been removed')
 
     await seat.use(({ student }) => student.saveProgress({ ...student.progress(), mayRetake: true }))
-    await this.#seats.post(seat.record, examNoticeCard('retake'), act)
+    await this.#notify(seat, 'retake', act)
+  }
+
+  /** Tells the student that their next exam counts, and stores which card says so. */
+  async #notify(seat: Seat, kind: 'open' | 'retake', act: TeacherAct): Promise<void> {
+    const { record } = seat
+    const key = await this.#seats.post(record, examNoticeCard(kind), act)
+    if (key !== record.examNotice) await endExamNotice(record, 'replaced', this.#seats.outbox)
+
+    record.examNotice = key
+    await this.#seats.save(seat)
   }
 }
 

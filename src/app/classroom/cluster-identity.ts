@@ -4,6 +4,8 @@
  * Internally, every student's cluster is called `practice` and its nodes listen on this machine's loopback address. The
  * student should instead see the cluster's corosync name and the nodes' simulated addresses.
  */
+import { withRewordedError } from '../../core/cards/error-card.ts'
+import type { Language } from '../../core/language.ts'
 import { type Message, rewriteParts } from '../../core/message.ts'
 import type { StartingState } from '../../features/course/classroom/starting-state.ts'
 import { practiceCluster } from '../../features/course/classroom/student.ts'
@@ -27,15 +29,18 @@ const nameInTitle = /(?<=^| )practice(?=$|[ :;,?])(?! cluster)/g
  */
 const nameInText = /^practice$|(?<=(?:[Cc]l[uú]ster|Proxmox) )practice(?![\w-])/g
 
+const shownNames: Record<Language, string> = { en: practiceCluster, es: 'práctica' }
+
 /** Returns the message with the internal cluster name and loopback URLs replaced by the simulated ones. */
-export function withClusterIdentity(message: Message, { cluster, endpoints }: RunningSim): Message {
-  const name = cluster.nodes[0]?.config.corosync?.name ?? practiceCluster
+export function withClusterIdentity(message: Message, { cluster, endpoints }: RunningSim, language: Language): Message {
+  const corosyncName = cluster.nodes[0]?.config.corosync?.name ?? practiceCluster
+  const name = corosyncName === practiceCluster ? shownNames[language] : corosyncName
   const addresses = new Map(cluster.nodes.map(({ ip }, index) => [endpoints[index], `${ip}:8006`]))
 
   const rewrite = (text: string): string =>
     text.replace(nameInText, name).replace(/https:\/\/127\.[\d.]+:\d+/g, (origin) => addresses.get(origin) ?? origin)
 
-  const shown = { ...message, ...rewriteParts(message, rewrite), title: message.title.replace(nameInTitle, name) }
-  if (message.error) shown.error = { ...message.error, says: rewrite(message.error.says) }
-  return shown
+  const { error } = message
+  const base = error ? withRewordedError(message, { ...error, says: rewrite(error.says) }) : message
+  return { ...base, ...rewriteParts(base, rewrite), title: base.title.replace(nameInTitle, name) }
 }

@@ -3,8 +3,7 @@
  *
  * A student's simulated cluster lives in the memory of a single process. So every bot forwards class events to a
  * separate inbox queue, which only the lease holder reads. If the holder crashes, its lease expires and another bot
- * loads the students from their files. Idle clusters are saved every ten seconds, and any changes since the last save
- * are lost.
+ * loads the students from their files. Clusters are saved after each job and every ten seconds.
  */
 import { steadyNow } from '../../core/time.ts'
 import { startInbox } from '../../engine/messaging/inbox.ts'

@@ -89,11 +89,12 @@ async function tryStarts(trials: readonly StartTrial[]): Promise<LessonFault[]> 
 }
 
 /**
- * Returns warnings for commands that can't be parsed, and for the first challenge that is already solved at its start.
+ * Returns the parser's warnings, and more for commands that can't be parsed and for the first challenge that is already
+ * solved at its start.
  */
-async function findWarnings({ commands, challenges }: Trials): Promise<LessonFault[]> {
+async function findWarnings({ commands, challenges, warnings: parsed }: Trials): Promise<LessonFault[]> {
   const catalogue = await loadCatalogue()
-  const warnings = commands.flatMap((trial) => findCommandFault(trial, catalogue) ?? [])
+  const warnings = [...parsed, ...commands.flatMap((trial) => findCommandFault(trial, catalogue) ?? [])]
 
   for (const { task, faultIfMet } of challenges) {
     if (!(await isMetAtStart(task))) continue

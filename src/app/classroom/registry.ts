@@ -15,12 +15,13 @@ import { directTargetOf } from '../../core/direct-messages.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { Access, type Identity, type Membership } from '../../core/roles.ts'
-import { hasClassList } from '../../features/course/class-list/listing.ts'
 import { addCutNode, isBeingGraded, judgeRecovery } from '../../features/course/classroom/class-cut.ts'
 import { conversationOf } from '../../features/course/classroom/conversation.ts'
+import { hideEarlierButtons } from '../../features/course/classroom/newest-card.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import {
   createRecord,
+  isStudent,
   languageOf,
   type NewStudent,
   StudentFiles,
@@ -38,7 +39,7 @@ import { Seat } from './seat.ts'
 import { StudentChats } from './student-chats.ts'
 
 const unloadedLessonsWarning =
-  'students have results in lessons that are not loaded, so grades and means lack them; put the files back in the folder of classroom.lessons, and restart'
+  'students have grades in lessons that are not loaded, so grades and means lack them; put the files back in the folder of classroom.lessons, and restart'
 
 export class Registry implements Teaching {
   readonly size: number
@@ -71,6 +72,8 @@ export class Registry implements Teaching {
       forEach: (work) => this.#forEachSeat(work),
       find: (identity) => this.seatOf(identity),
       post: (student, write, act) => this.#postForTeacher(student, write, act),
+      save: ({ queue, record }) => queue.run(() => this.#files.saveRecord(record)),
+      outbox: host.runtime.outbox,
     })
     this.#host = host
     this.#courseAccess = new Access(grants, config.people, membership)
@@ -110,8 +113,11 @@ export class Registry implements Teaching {
 
   students(): StudentRecord[] {
     this.#noteRecoveries()
-    return [...this.#seats.values()].map(({ record }) => record).sort((a, b) => a.name.localeCompare(b.name))
+    const records = [...this.#seats.values()].map(({ record }) => record)
+    return records.filter(isStudent).sort((a, b) => a.name.localeCompare(b.name))
   }
+
+  nameOf = (identity: Identity): string => this.#host.runtime.access.nameOf(identity)
 
   readChat = (student: Identity, seq: number): Promise<ListedMessage[]> => this.chats.read(student, seq)
 
@@ -127,12 +133,22 @@ export class Registry implements Teaching {
     return this.#host.runtime.access.may(identity, 'admin', scope)
   }
 
+  /** Returns whether the user may take the course as a teacher, and not because they are one of its students. */
+  async isOnlyTeacher(identity: Identity): Promise<boolean> {
+    const scope = { channel: directTargetOf(identity) }
+    if (await this.#courseAccess.may(identity, 'admin', scope)) return true
+
+    // An admin whom `classroom.students` covers is both, as in the lab.
+    const isListedAsStudent = await this.#courseAccess.may(identity, 'viewer', scope)
+    return !isListedAsStudent && this.isTeacher(identity)
+  }
+
   async mayStudy(identity: Identity): Promise<boolean> {
     const hasJoinedByPin = this.seatOf(identity)?.record.personalPin !== undefined
     if (hasJoinedByPin) return true
 
-    const isStudent = await this.#courseAccess.may(identity, 'viewer', { channel: directTargetOf(identity) })
-    return isStudent || this.isTeacher(identity)
+    const isListedAsStudent = await this.#courseAccess.may(identity, 'viewer', { channel: directTargetOf(identity) })
+    return isListedAsStudent || this.isTeacher(identity)
   }
 
   /**
@@ -143,9 +159,7 @@ export class Registry implements Teaching {
     const existingSeat = this.seatOf(student.identity)
     if (existingSeat) return existingSeat
 
-    // A class list can fill every seat, so let its teacher join anyway to try out a lesson.
-    const countsTowardLimit = student.identity !== teacherIdentity || !hasClassList(this.students())
-    if (countsTowardLimit && this.#seats.size >= this.size) return 'class-full'
+    if (isStudent(student) && this.students().length >= this.size) return 'class-full'
 
     const record = createRecord(student)
     const seat = new Seat(this.#host, this.#files, record)
@@ -199,10 +213,10 @@ export class Registry implements Teaching {
 
     const failedNames = await this.#forEachSeat(async (seat) => {
       if ((await this.#switchSeat(seat, change)) === 'left-out') {
-        leftOutNames.push(seat.record.name)
+        if (isStudent(seat.record)) leftOutNames.push(seat.record.name)
         return
       }
-      changedCount += 1
+      if (isStudent(seat.record)) changedCount += 1
       await this.#postForTeacher(seat.record, switchCard(change), act)
     })
     return { changedCount, leftOutNames: leftOutNames.sort(), failedNames }
@@ -216,7 +230,7 @@ export class Registry implements Teaching {
       // Check again, because a command that was queued before this change may have started a challenge.
       if (isBeingGraded(record.progress)) return 'left-out'
 
-      lab.student.cluster.change({ kind: `${verb}-${what}`, node })
+      await lab.student.cluster.change({ kind: `${verb}-${what}`, node })
       if (verb === 'cut') {
         record.classCut = addCutNode(record, node)
         await this.#files.saveRecord(record)
@@ -227,22 +241,25 @@ export class Registry implements Teaching {
 
   /**
    * Posts a message from the teacher. It bypasses the student's lab, so it doesn't start their cluster and the commands
-   * in it don't count as hints.
+   * in it don't count as hints. Returns the card's key.
    */
-  async #postForTeacher(student: StudentRecord, write: TeacherCard, { teacher, once }: TeacherAct): Promise<void> {
+  async #postForTeacher(student: StudentRecord, write: TeacherCard, { teacher, once }: TeacherAct): Promise<string> {
     const { outbox, access } = this.#host.runtime
     const { identity } = student
     const language = languageOf(student)
     const teacherName = teacher === teacherIdentity ? undefined : access.nameOf(teacher)
 
-    await outbox.put({
+    const card = {
       key: `teacher-${this.#host.services.hash([once, identity])}`,
       target: conversationOf(identity),
       language,
       student: identity,
       message: write(language, teacherName),
       stage: CardStage.final,
-    })
+    }
+    await hideEarlierButtons(card, student, outbox)
+    await outbox.put(card)
+    return card.key
   }
 
   /**

@@ -42,6 +42,11 @@ export class Seat {
     return this.#lab
   }
 
+  /** Whether the student has been removed, or the class has ended. */
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
   /** Queues `work` to run with the lab, starting the lab first if necessary. */
   use<T>(work: (lab: StudentLab) => Promise<T> | T): Promise<T> {
     this.#usedAtMs = steadyNow()
@@ -57,19 +62,20 @@ export class Seat {
 
   /**
    * Returns the lab, skipping the queue if it is running. The web page, forms and autocompletion can't wait for
-   * commands.
+   * commands. Returns `undefined` if the student has been removed or the class has ended.
    */
-  async open(): Promise<StudentLab> {
+  async open(): Promise<StudentLab | undefined> {
     this.#usedAtMs = steadyNow()
-    return this.#lab && !this.#lab.isReplaced ? this.#lab : this.use((lab) => lab)
+    if (this.#lab && !this.#lab.isReplaced) return this.#lab
+    return this.queue.run(async () => (this.#isClosed ? undefined : this.#currentLab()))
   }
 
-  /** Stops the lab if it hasn't been used for a while, and otherwise saves its cluster if that is idle. */
+  /** Stops the lab if it hasn't been used for a while, and otherwise saves its cluster. */
   async maintain(nowMs: number): Promise<void> {
     let saving: Promise<void> | undefined
     await this.queue.run(async () => {
       if (nowMs - this.#usedAtMs > stopAfterIdleMs) await this.#stop()
-      else saving = this.#lab?.saveIfIdle()
+      else saving = this.#lab?.saveIfPossible()
     })
 
     // Await the disk write outside the queue, so that it doesn't delay the student's next command.

@@ -5,8 +5,8 @@
  * and starting state to the record. `Seat` then sees `isReplaced`, discards this lab and starts a new one. That way the
  * command that requested the reset can still finish and reply.
  *
- * A cluster is only saved to a file while it is idle. After a crash, the student gets the last saved cluster, or the
- * lesson's starting state if there is none.
+ * A cluster is saved to a file before the chat reports a change, and periodically, but not while a Proxmox task runs.
+ * After a crash, the student gets the last saved cluster, or the lesson's starting state if there is none.
  *
  * The installation runs inside the bot process, with its own worker, key, Redis prefix and configuration. Commands need
  * not filter by student, because their services see only that student's data. Its client reaches the simulator through
@@ -21,6 +21,7 @@ import type { Order } from '../../core/order.ts'
 import type { Preferences } from '../../core/services.ts'
 import { steadyNow } from '../../core/time.ts'
 import { addActiveTime } from '../../features/course/classroom/effort.ts'
+import { endExamNotice } from '../../features/course/classroom/exam-notice.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import type { Student } from '../../features/course/classroom/student.ts'
@@ -31,10 +32,11 @@ import {
   type StudentRecord,
 } from '../../features/course/classroom/student-files.ts'
 import { StudentOutbox } from '../../features/course/classroom/student-outbox.ts'
+import { isInCountedExam } from '../../features/course/exam/attempt.ts'
 import { withPrice } from '../../features/course/exam/prices.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { type LabState, labState } from '../../simulator/lab-state.ts'
-import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
+import { canSave, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { readExamState } from './class-exam.ts'
 import { readHistory, recordHistory } from './cluster-history.ts'
@@ -65,12 +67,11 @@ export class StudentLab {
     this.#host = host
     this.#files = files
     this.#record = record
-    this.#outbox = new StudentOutbox(
-      record,
-      host.runtime,
+    this.#outbox = new StudentOutbox(record, host.runtime, {
       // `#sim` isn't set yet when we send the notice that a saved cluster is corrupt.
-      (message) => (this.#sim ? withClusterIdentity(message, this.#sim) : message),
-    )
+      present: (message, language) => (this.#sim ? withClusterIdentity(message, this.#sim, language) : message),
+      saveCluster: () => this.#saveOrLog(),
+    })
     this.student = this.#createStudent()
   }
 
@@ -95,6 +96,10 @@ export class StudentLab {
 
   get services(): DispatchServices {
     return this.#installation.services
+  }
+
+  get record(): StudentRecord {
+    return this.#record
   }
 
   get sim(): RunningSim {
@@ -125,7 +130,10 @@ export class StudentLab {
         changes: () => this.#record.changes ?? [],
         history: () => readHistory(this.#sim.cluster),
         nodes: () => this.#sim.cluster.nodes.map(switchesOf),
-        change: (change) => changeHardware(this.#sim.cluster, change),
+        change: async (change) => {
+          changeHardware(this.#sim.cluster, change)
+          await this.#saveOrLog()
+        },
         speed: () => this.#sim.cluster.clock.speed,
         setSpeed: (speed) => this.#sim.cluster.clock.setSpeed(speed),
       },
@@ -149,6 +157,9 @@ export class StudentLab {
 
     await work(this.services)
 
+    const { progress } = this.#record
+    if (isInCountedExam(progress) && !progress.mayRetake) await endExamNotice(this.#record, 'begun', this.#outbox)
+
     const hasLanguageChanged = this.#installation.language !== this.#language
     if (this.isReplaced || !hasLanguageChanged) return
 
@@ -160,14 +171,19 @@ export class StudentLab {
   }
 
   /**
-   * Saves a snapshot of the cluster, unless it is busy. The snapshot is taken immediately, so it is safe to use the lab
+   * Saves a snapshot of the cluster, unless a task is running. The snapshot is taken immediately, so it is safe to use the lab
    * while the file is being written.
    */
-  async saveIfIdle(): Promise<void> {
-    if (!isIdle(this.#sim.cluster)) return
+  async saveIfPossible(): Promise<void> {
+    if (this.isReplaced || !canSave(this.#sim.cluster)) return
 
     const bytes = saveCluster(this.#sim)
     await this.#clusterWrites.run(() => this.#files.saveCluster(this.#clusterId, bytes))
+  }
+
+  /** Saves the cluster after a change. A failure is only logged, because the change itself has been made. */
+  async #saveOrLog(): Promise<void> {
+    await this.saveIfPossible().catch((error) => this.#host.runtime.report(error, { student: this.#record.identity }))
   }
 
   /**
@@ -178,7 +194,7 @@ export class StudentLab {
     try {
       await this.#installation.stopWorker()
       await settle(this.#sim.cluster)
-      await this.saveIfIdle()
+      await this.saveIfPossible()
       await this.#files.saveRecord(this.#record)
     } finally {
       await this.#close()

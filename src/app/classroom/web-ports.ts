@@ -11,7 +11,7 @@ import type { Gradebook, GradebookEntry } from '../../chat/web/page/wire.ts'
 import type { WebPorts } from '../../chat/web/server.ts'
 import type { Language } from '../../core/language.ts'
 import { autocomplete } from '../../dialog/autocomplete.ts'
-import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
+import { conversationOf, courseChannelOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import {
   abbreviateEntry,
   describeResult,
@@ -21,11 +21,14 @@ import {
   gradeStudent,
 } from '../../features/course/classroom/gradebook.ts'
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
+import { describeUnloadedLessons } from '../../features/course/classroom/unloaded-lessons.ts'
 import { isPassing, passMark } from '../../features/course/grades.ts'
 import { viewOpenPart } from '../../features/course/parts/open-part.ts'
+import { verdictStrings } from '../../features/course/verdict.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
-import type { Seat } from './seat.ts'
+import { spellLessonView } from './spell-lesson.ts'
+import type { StudentLab } from './student-lab.ts'
 
 /** The channel that the teacher's page sends its commands to. */
 const teachersChannel = 'class'
@@ -75,7 +78,13 @@ export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys
   return {
     ...coursePorts,
     classroom: { ...coursePorts.classroom, invitation: { url: `${ports.publicUrl}/join`, pin: keys.pin } },
-    admit: (applicant) => admit(applicant, keys, registry),
+    async admit(applicant) {
+      const admission = await admit(applicant, keys, registry)
+      if ('refused' in admission) return admission
+
+      const { identity } = admission
+      return { identity, channel: identity === teacherIdentity ? teachersChannel : courseChannelOf(identity) }
+    },
     async standingIn(identity, channel) {
       const isAdmitted = identity === teacherIdentity || isOwnChannel(identity, channel)
       return isAdmitted ? coursePorts.standingIn(identity, channel) : 'barred'
@@ -84,12 +93,12 @@ export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys
 }
 
 function createClassroomPorts(registry: Registry): ClassroomPorts {
-  async function requireSeat(identity: string): Promise<Seat> {
+  async function requireLab(identity: string): Promise<StudentLab> {
     if (!registry.isOpen) throw new ApiFault('class-elsewhere')
 
-    const seat = registry.seatOf(identity)
-    if (!seat || !(await registry.mayStudy(identity))) throw new ApiFault('not-started')
-    return seat
+    const lab = (await registry.mayStudy(identity)) ? await registry.seatOf(identity)?.open() : undefined
+    if (!lab) throw new ApiFault('not-started')
+    return lab
   }
 
   return {
@@ -98,21 +107,21 @@ function createClassroomPorts(registry: Registry): ClassroomPorts {
       const channel = conversationOf(identity).slice('web:'.length)
       return {
         channel,
-        name,
+        name: identity === teacherIdentity ? registry.nameOf(identity) : name,
         personalPin,
         mayStudy: await registry.mayStudy(identity),
         isTeacher: await registry.isTeacher(identity),
       }
     },
     async lab(identity, language) {
-      const seat = await requireSeat(identity)
-      const state = (await seat.open()).state()
-      const { progress, chosenLanguage = language } = seat.record
-      const lesson = viewOpenPart(progress, registry.lessons, chosenLanguage)
+      const lab = await requireLab(identity)
+      const { progress, chosenLanguage = language } = lab.record
+      const view = viewOpenPart(progress, registry.lessons, chosenLanguage)
+      const lesson = view && spellLessonView(view, chosenLanguage, lab.services.catalogue)
       const passedCount = countPassed(progress, registry.lessons)
-      return { ...state, course: { lesson, passedCount, lessonCount: countRequired(registry.lessons) } }
+      return { ...lab.state(), course: { lesson, passedCount, lessonCount: countRequired(registry.lessons) } }
     },
-    cluster: async (identity) => (await (await requireSeat(identity)).open()).student.cluster,
+    cluster: async (identity) => (await requireLab(identity)).student.cluster,
     roster(language) {
       if (!registry.isOpen) throw new ApiFault('class-elsewhere')
 
@@ -155,7 +164,15 @@ function describeGradebook(registry: Registry, language: Language): Gradebook {
   const students = registry.students().map((student) => {
     const row = gradeStudent(student, registry.lessons)
     const lessons = row.lessons.map(describeEntry)
-    return { ...row, lessons, exam: describeEntry(row.exam), isMeanPassed: isPassing(row.mean) }
+    return { ...row, lessons, exam: describeEntry(row.exam) }
   })
-  return { titles: numberTitles(registry.lessons, language), signs: explainSigns(language), passMark, students }
+  const { soFar, final, done, meanRule } = verdictStrings[language]
+  return {
+    titles: numberTitles(registry.lessons, language),
+    signs: explainSigns(language),
+    meanTexts: { soFar, final, done, meanRule },
+    warning: describeUnloadedLessons(registry.students(), registry.lessons, language),
+    passMark,
+    students,
+  }
 }

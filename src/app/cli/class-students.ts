@@ -9,12 +9,12 @@ import { hasClassList, isListed, type Listing, listIdentifiers } from '../../fea
 import { mergeClassList } from '../../features/course/class-list/merge-list.ts'
 import { type ListEntry, readClassList } from '../../features/course/class-list/read-list.ts'
 import {
+  isStudent,
   StudentFiles,
   type StudentRecord,
   studentsFolder,
-  teacherIdentity,
 } from '../../features/course/classroom/student-files.ts'
-import { listUnloadedLessons } from '../../features/course/classroom/unloaded-lessons.ts'
+import { describeUnloadedLessons } from '../../features/course/classroom/unloaded-lessons.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
 import { CliError } from '../cli-error.ts'
 
@@ -28,8 +28,7 @@ const texts = defineTexts({
       'In the class but not on its list: {names}. They keep their progress and personal PINs, but are in no file for Moodle or Canvas. Add them to the list, or use "class remove NAME".',
     unidentified:
       'Without an identifier, and so in no file for Moodle or Canvas: {names}. Add an ID number or an email to the list.',
-    unloaded:
-      'Students have results in lessons of yours that are not loaded: {names}. The results are kept, but are missing from grades, means and exports. Start again with --lessons FOLDER, with those files under the same names.',
+    giveFolder: 'If the folder has moved, start once with --lessons FOLDER.',
     damaged:
       'The file of a student cannot be read, and is renamed to {file}.damaged. Restore it from a copy if you have one.',
   },
@@ -42,8 +41,7 @@ const texts = defineTexts({
       'En la clase, pero no en su lista: {names}. Conservan su progreso y su PIN personal, pero no van en los archivos para Moodle o Canvas. Agrégalos a la lista o usa «clase quitar NOMBRE».',
     unidentified:
       'Sin identificador, así que no van en los archivos para Moodle o Canvas: {names}. Agrega a la lista un número de ID o un correo.',
-    unloaded:
-      'Hay estudiantes con resultados en lecciones tuyas que no se cargaron: {names}. Los resultados se conservan, pero faltan en las notas, los promedios y las exportaciones. Inicia otra vez con --lessons CARPETA, con esos archivos y sus mismos nombres.',
+    giveFolder: 'Si la carpeta cambió de lugar, inicia una vez con --lessons CARPETA.',
     damaged:
       'No se puede leer el archivo de un estudiante; ahora se llama {file}.damaged. Restáuralo de una copia si la tienes.',
   },
@@ -91,13 +89,11 @@ export async function prepareStudents(
   const files = new StudentFiles(studentsFolder(folder), (file) =>
     console.error(interpolate(strings.damaged, { file })),
   )
-  const records = await files.readRecords()
+  const stored = (await files.readRecords()).filter(isStudent)
 
-  const unloaded = listUnloadedLessons(records, lessons)
-  if (unloaded.length > 0) console.error(interpolate(strings.unloaded, { names: unloaded.join(', ') }))
+  const unloaded = describeUnloadedLessons(stored, lessons, language)
+  if (unloaded) console.error(`${unloaded} ${strings.giveFolder}`)
 
-  // The teacher may have a record too, from trying out a lesson, but doesn't count as a student.
-  const stored = records.filter(({ identity }) => identity !== teacherIdentity)
   const students = list ? await storeList(list, stored, files, language) : stored
   if (!hasClassList(students)) return size ?? classSizes.usual
 

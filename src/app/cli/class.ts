@@ -5,9 +5,9 @@
  * It serves the web chat on this machine's address in the classroom network, and prints the students' link and PIN and
  * the teacher's link. The class has its own Redis server and its own subfolder of the data folder.
  */
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { type Command, InvalidArgumentError } from 'commander'
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { classSizes } from '../../config/schema.ts'
@@ -92,7 +92,7 @@ export function configure(command: Command): void {
       `places in the class, up to ${classSizes.largest} (default: ${classSizes.usual}, or as many as the class list has)`,
       wholeNumberUpTo(classSizes.largest),
     )
-    .option('--lessons <folder>', 'folder with lesson files of your own')
+    .option('--lessons <folder>', 'folder with lesson files of your own; later starts remember it')
     .option('--roster <file>', 'class list as CSV, from Moodle, Canvas or a spreadsheet; only its people can join')
     .option('--check', 'only check the lesson files and the class list')
     .addOption(languageOption())
@@ -100,7 +100,7 @@ export function configure(command: Command): void {
 }
 
 /** Loads the lessons, and prints any problems and the titles of the teacher's own lessons. */
-async function loadAndReport({ lessons: folder, language }: Options): Promise<LoadedLessons> {
+async function loadAndReport(folder: string | undefined, language: Language): Promise<LoadedLessons> {
   const { describeFileFault, loadLessons } = await import('../classroom/load-lessons.ts')
   const { lessons, faults, warnings } = await loadLessons(folder)
   for (const fault of [...faults, ...warnings]) console.error(describeFileFault(fault, language))
@@ -118,7 +118,7 @@ async function checkFiles(options: Options): Promise<void> {
   if (roster !== undefined) printList(readList(roster, options), language)
   if (lessons === undefined) return
 
-  const { faults, warnings } = await loadAndReport(options)
+  const { faults, warnings } = await loadAndReport(lessons, language)
   if (faults.length + warnings.length > 0) throw new CliError(strings.faulty)
 }
 
@@ -130,12 +130,12 @@ async function runClass(options: Options): Promise<void> {
     throw new CliError(interpolate(strings.address, { address, addresses: addresses.join(', ') }))
 
   const list = roster === undefined ? undefined : readList(roster, options)
-  const { lessons, faults } = await loadAndReport(options)
-  if (faults.length > 0) console.error(strings.leftOut)
-
   const shellEnvironment = readEnvironment()
   const dataDir = join(shellEnvironment.dataDir, 'class')
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
+
+  const { lessons, faults } = await loadAndReport(options.lessons ?? readLessonFolder(dataDir), language)
+  if (faults.length > 0) console.error(strings.leftOut)
 
   // Always start a separate Redis server, because `REDIS_URL` may point to a real installation.
   const [redis, { startClass }, { ensureExamState, readExamState }] = await Promise.all([
@@ -146,6 +146,9 @@ async function runClass(options: Options): Promise<void> {
 
   // It is now safe to change the files. Only one process can own a folder's Redis, so no other class is running here.
   ensureExamState(dataDir)
+  // A mistyped folder has no lessons, and must not replace the stored one.
+  const hasOwnLessons = lessons.some(({ isBuiltIn }) => !isBuiltIn)
+  if (options.lessons !== undefined && hasOwnLessons) saveLessonFolder(dataDir, options.lessons)
   const size = await prepareStudents(dataDir, { ...options, list, lessons })
 
   const environment = {
@@ -161,6 +164,7 @@ async function runClass(options: Options): Promise<void> {
     publicUrl: url,
     size,
     lessons,
+    language,
   }).catch((error: NodeJS.ErrnoException) => {
     if (error.syscall !== 'listen') throw error
     throw new CliError(interpolate(error.code === 'EACCES' ? strings.EACCES : strings.EADDRINUSE, { port }))
@@ -172,6 +176,18 @@ async function runClass(options: Options): Promise<void> {
   if (others.length > 0) console.log(interpolate(strings.others, { addresses: others.join(', ') }))
   else if (isLoopback(address)) console.log(strings.local)
   console.log(strings.exam[readExamState(dataDir)])
+}
+
+const lessonFolderFile = (dataDir: string): string => join(dataDir, 'lessons.path')
+
+/** Returns the folder that an earlier start was given with `--lessons`, if any. */
+function readLessonFolder(dataDir: string): string | undefined {
+  const file = lessonFolderFile(dataDir)
+  return existsSync(file) ? readFileSync(file, 'utf8') : undefined
+}
+
+function saveLessonFolder(dataDir: string, folder: string): void {
+  writeFileSync(lessonFolderFile(dataDir), resolve(folder), { flush: true })
 }
 
 /**

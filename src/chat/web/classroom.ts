@@ -23,7 +23,7 @@ export interface ClassroomPorts {
   lab(identity: string, language: Language): Promise<{ course: CourseState }>
   cluster(identity: string): Promise<{
     nodes(): { name: string }[]
-    change(change: { kind: `${'cut' | 'restore'}-${'power' | 'network'}`; node: string }): void
+    change(change: { kind: `${'cut' | 'restore'}-${'power' | 'network'}`; node: string }): Promise<void>
     setSpeed(speed: number): void
   }>
   roster(language: Language): Roster
@@ -56,7 +56,7 @@ export function classroomRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts
 
     const cluster = await classroom.cluster(readIdentity(c))
     if (!cluster.nodes().some(({ name }) => name === node)) throw new ApiFault('not-found')
-    cluster.change({ kind, node })
+    await cluster.change({ kind, node })
     return c.json({})
   })
 

@@ -24,7 +24,8 @@ export interface Applicant {
 
 /** The identity to sign in as, or the reason for the rejection. `limit` is the maximum class size or name length. */
 export type Admission =
-  | { identity: string }
+  /** `channel` is the one that the page opens. */
+  | { identity: string; channel?: string }
   | { refused: Exclude<keyof typeof en.errors, 'class-full' | 'bad-name'> }
   | { refused: 'class-full' | 'bad-name'; limit: number }
 
@@ -129,7 +130,8 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
     }
 
     setSessionCookie(c, await sessions.open(admission.identity), publicUrl)
-    return c.redirect(`./?language=${language}`, 303)
+    const hash = admission.channel ? `#${encodeURIComponent(admission.channel)}/panel` : ''
+    return c.redirect(`./?language=${language}${hash}`, 303)
   })
 
   return app

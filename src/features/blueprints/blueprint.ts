@@ -26,6 +26,7 @@ import {
 
 /** Maps the YAML parser's errors to fault codes. Any other error is reported as `syntax`. */
 const faultCodes: Partial<Record<SyntaxCause, PlainFaultCode>> = {
+  BLOCK_AS_IMPLICIT_KEY: 'colon-in-text',
   DUPLICATE_KEY: 'duplicate-key',
   MULTIPLE_DOCS: 'second-document',
   RESOURCE_EXHAUSTION: 'too-deep',

@@ -60,6 +60,7 @@ export const blueprintEn = {
   /** Validation errors. Most continue a sentence that begins with the position: "Line 4, guests[0].disk is missing". */
   faults: {
     syntax: 'is not valid YAML: check for an unclosed quote or bracket, a missing ": ", or wrong indentation',
+    'colon-in-text': 'has a second ": " on one line. Put the text in quotes, or check the indentation',
     empty: 'the file is empty, or has only comments',
     unreadable: 'the file cannot be read: check its permissions',
     'not-text': 'the file is not text: save it as UTF-8',
@@ -165,6 +166,7 @@ export const blueprintEs = defineTranslation(blueprintEn, {
   fault: 'Error',
   faults: {
     syntax: 'no es YAML válido: revisa si falta cerrar una comilla o un corchete, si falta un ": ", o la sangría',
+    'colon-in-text': 'tiene un segundo «: » en una línea. Pon el texto entre comillas, o revisa la sangría',
     empty: 'el archivo está vacío o solo tiene comentarios',
     unreadable: 'no se puede leer el archivo: revisa sus permisos',
     'not-text': 'el archivo no es texto: guárdalo como UTF-8',

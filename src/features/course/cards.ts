@@ -30,16 +30,22 @@ declare module '../../core/message.ts' {
 
 export type LearnButton = keyof typeof courseTexts.en.buttons
 
+/** Builds the buttons of a course card, and highlights the first. */
+export function courseButtons(buttons: readonly { label: string; line: string }[]): Action[] {
+  const [first, ...others] = buttons.map(({ label, line }) => commandButton(line, label))
+  return first ? [{ ...first, style: 'primary' }, ...others] : []
+}
+
 /** Builds chat buttons that run `learn` subcommands. For example, `hint` runs `learn hint`. */
 export const learnButtons = (names: readonly LearnButton[], language: Language): Action[] =>
-  names.map((name) => commandButton(`learn ${name}`, courseTexts[language].buttons[name]))
+  courseButtons(viewButtons(names, language))
 
 /** Like `learnButtons`, but for the lesson view on the web page. */
 export const viewButtons = (names: readonly LearnButton[], language: Language): { label: string; line: string }[] =>
   names.map((name) => ({ label: courseTexts[language].buttons[name], line: `learn ${name}` }))
 
 /**
- * Formats a multiple-choice question, with one button for each answer.
+ * Formats a multiple-choice question, with one button for each answer. None is highlighted, which would suggest it.
  * @param questionRef Identifies the question, such as `3 challenge`. It's appended to each button's command, so that
  *   the buttons on an old card can't answer a later question.
  */

@@ -23,7 +23,7 @@ export interface Marks {
   hintCount: number
   wrongAnswerCount: number
   minutes: number
-  /** From 0 to 10. Undefined until the challenge's goal is met or the exam is handed in. */
+  /** From 0 to 10. Undefined until the challenge's question is answered or the exam is handed in. */
   grade: number | undefined
 }
 
@@ -33,9 +33,12 @@ export const countChallengeHints = ({ hintCount, givenLines }: ChallengeResult):
 export const scoreGoal = (challenge: ChallengeResult): number =>
   Math.max(0, points.goal - points.perHint * countChallengeHints(challenge))
 
-/** Returns the grade of a challenge, or `undefined` if the student hasn't reached its goal yet. */
+/** Returns the highest grade that the student can still get, by answering correctly and taking no further hint. */
+export const findBestGrade = (challenge: ChallengeResult): number => scoreGoal(challenge) + points.question
+
+/** Returns the grade of a challenge, or `undefined` until the student has met its goal and answered its question. */
 export function gradeChallenge(challenge: ChallengeResult | undefined): number | undefined {
-  if (!challenge?.isGoalMet) return undefined
+  if (challenge?.firstAnswer === undefined) return undefined
   return scoreGoal(challenge) + (challenge.firstAnswer === 'right' ? points.question : 0)
 }
 
@@ -51,6 +54,13 @@ export function markLesson({ hintCount, wrongAnswerCount = 0, activeSeconds = 0,
   }
 }
 
+/** Adds up the hints, wrong answers and minutes of these lessons. */
+export function sumEffort({ results }: Transcript, lessons: readonly Lesson[]): Omit<Marks, 'grade'> {
+  const marks = lessons.flatMap(({ id }) => results[id] ?? []).map(markLesson)
+  const sum = (key: Exclude<keyof Marks, 'grade'>): number => marks.reduce((total, mark) => total + mark[key], 0)
+  return { hintCount: sum('hintCount'), wrongAnswerCount: sum('wrongAnswerCount'), minutes: sum('minutes') }
+}
+
 /** Summarizes the exam attempt that determines the grade. Returns `undefined` if there is no such attempt. */
 export function markExam(progress: Transcript): Marks | undefined {
   const attempt = findCountedAttempt(progress)
@@ -60,10 +70,38 @@ export function markExam(progress: Transcript): Marks | undefined {
   return { hintCount, wrongAnswerCount, minutes: toMinutes(activeSeconds), grade }
 }
 
-/** Returns the mean grade of the required challenges, rounded to one decimal. Unfinished ones count as 0. */
-export function averageGrade({ results }: Transcript, lessons: readonly Lesson[]): number {
-  const graded = lessons.filter(({ isOptional, drawChallenge }) => !isOptional && drawChallenge)
-  const grades = graded.map(({ id }) => gradeChallenge(results[id]?.challenge) ?? 0)
+/** A mean of the required challenges, rounded to one decimal. */
+export interface Mean {
+  /** Undefined while the student has no grade in any of them. */
+  value: number | undefined
+  /** Undefined while it is too early to tell. */
+  isPassed: boolean | undefined
+}
+
+export interface Means {
+  /** The mean of the challenges that have a grade. */
+  soFar: Mean
+  /** The mean of all challenges, in which one without a grade counts as 0. It fails only once all have a grade. */
+  final: Mean
+  gradedCount: number
+  requiredCount: number
+}
+
+export function averageGrades({ results }: Transcript, lessons: readonly Lesson[]): Means {
+  const required = lessons.filter(({ isOptional, drawChallenge }) => !isOptional && drawChallenge)
+  const grades = required.flatMap(({ id }) => gradeChallenge(results[id]?.challenge) ?? [])
+  const counts = { gradedCount: grades.length, requiredCount: required.length }
+  const noMean = { value: undefined, isPassed: undefined }
+  if (grades.length === 0) return { soFar: noMean, final: noMean, ...counts }
+
   const sum = grades.reduce((total, grade) => total + grade, 0)
-  return Math.round((10 * sum) / grades.length) / 10
+  const averageOver = (count: number): Mean => {
+    const value = Math.round((10 * sum) / count) / 10
+    return { value, isPassed: isPassing(value) }
+  }
+
+  // Further grades can only raise the final mean, so a pass is certain before a failure is.
+  const final = averageOver(required.length)
+  if (!final.isPassed && grades.length < required.length) final.isPassed = undefined
+  return { soFar: averageOver(grades.length), final, ...counts }
 }

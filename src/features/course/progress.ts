@@ -24,10 +24,16 @@ export function requireStudent({ student }: Services): Student {
 export const findOpenLesson = ({ lessonId }: Transcript, lessons: readonly Lesson[]): Lesson | undefined =>
   lessons.find(({ id }) => id === lessonId)
 
-/** Like `findOpenLesson`, but throws the `no-lesson` user error if no lesson is open. */
+/**
+ * Returns the open lesson.
+ * @throws UserError `no-lesson`, or `lesson-not-loaded` if the teacher has removed its file
+ */
 export function requireOpenLesson(student: Student): Lesson {
-  const lesson = findOpenLesson(student.progress(), student.lessons)
-  if (!lesson) throw new UserError('no-lesson')
+  const progress = student.progress()
+  if (progress.lessonId === undefined) throw new UserError('no-lesson')
+
+  const lesson = findOpenLesson(progress, student.lessons)
+  if (!lesson) throw new UserError('lesson-not-loaded')
   return lesson
 }
 

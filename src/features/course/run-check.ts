@@ -26,6 +26,9 @@ type CheckedStudent = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster
 
 export const isDisconnected = ({ power, network }: NodeSwitches): boolean => power === 'off' || network === 'cut'
 
+/** Returns whether the task is done on the cluster, as opposed to only with `learn compare`. */
+export const usesCluster = ({ checks }: LessonTask): boolean => checks.some(({ kind }) => kind !== 'comparison')
+
 /**
  * Runs all checks of a task and returns what is still missing, so an empty list means that the goal is met. If the
  * cluster can't be queried, that's returned as a finding instead of being thrown.

@@ -9,11 +9,11 @@ import { interpolate, type Language } from '../../core/language.ts'
 import type { Field, Message, Table } from '../../core/message.ts'
 import { tableOf } from '../../core/table.ts'
 import type { Transcript } from './classroom/student.ts'
-import { averageGrade, gradeChallenge, markExam, markLesson } from './grades.ts'
+import { averageGrades, gradeChallenge, markExam, sumEffort } from './grades.ts'
 import type { Lesson } from './lesson.ts'
 import { hasPassed, listRequired, resultOf } from './progress.ts'
 import { courseTexts } from './texts.ts'
-import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from './verdict.ts'
+import { describePassMark, describeVerdict, explainChallenge, listMeanFields, toneOfGrade } from './verdict.ts'
 
 /**
  * Builds the body of the summary message.
@@ -66,15 +66,15 @@ function lessonsTable(progress: Transcript, lessons: readonly Lesson[], language
 
 function listTotals(progress: Transcript, lessons: readonly Lesson[], language: Language): Field[] {
   const texts = courseTexts[language].summary
-  const marks = Object.values(progress.results).map(markLesson)
+  const { hintCount, minutes } = sumEffort(progress, lessons)
   const gradeField = (name: string, grade: number | undefined): Field =>
     grade === undefined ? { name, value: '-' } : { name, value: `${grade}/10`, tone: toneOfGrade(grade) }
 
   return [
-    gradeField(texts.average, averageGrade(progress, lessons)),
+    ...listMeanFields(averageGrades(progress, lessons), language),
     gradeField(texts.exam, markExam(progress)?.grade),
-    { name: texts.hints, value: String(marks.reduce((sum, { hintCount }) => sum + hintCount, 0)) },
-    { name: texts.minutes, value: String(marks.reduce((sum, { minutes }) => sum + minutes, 0)) },
+    { name: texts.hints, value: String(hintCount) },
+    { name: texts.minutes, value: String(minutes) },
   ]
 }
 
@@ -92,5 +92,7 @@ function describeOpenChallenges(progress: Transcript, lessons: readonly Lesson[]
   const [first] = numbers
   if (first === undefined) return []
 
-  return [interpolate(courseTexts[language].summary.openChallenges, { numbers: numbers.join(', '), first })]
+  const texts = courseTexts[language].summary
+  const challenges = numbers.map((number) => interpolate(texts.challengeName, { number })).join(', ')
+  return [interpolate(texts.openChallenges, { challenges, first })]
 }

@@ -10,7 +10,7 @@ const en = {
   whenDone: 'When you are done: `/pve learn check`. If you are stuck: `/pve learn hint`.',
   terms: 'New terms: {terms}. Look one up like this: `/pve glossary {first}`',
   taskDone: 'Task done. One question to finish lesson {number}',
-  howToAnswer: 'Press a button, or answer like this: `/pve learn answer a`.',
+  howToAnswer: 'Press a button, or type the letter of your answer.',
   invitation: 'New to Proxmox? `/pve learn start` opens a course on a simulated cluster of your own.',
   wayBack: 'Your lesson: `/pve learn start` · a hint: `/pve learn hint` · when you are done: `/pve learn check`',
   ownTitle: 'Lesson {number}: {title}',
@@ -39,8 +39,9 @@ const en = {
       'The goal is worth {goal} points, and one question {question}. Each hint costs {perHint}, and so does each command that it spells out. Looking, checking, resetting and following the buttons and commands of other cards are free.',
     standing: 'Hints so far: {used}. You can still reach {best} of 10.',
     isGraded: 'Your grade is {grade} of 10: {verdict}. From here on it is practice.',
-    hintPrice: 'It costs {perHint} points.',
-    solutionPrice: 'It spells out the commands. It costs {perHint} points, and so does each of them.',
+    hintPrice: 'With this hint, your best possible grade falls from {best} to {bestAfter} of 10.',
+    solutionPrice: 'It spells out the missing commands, and each costs as much as a hint.',
+    freeHint: 'This hint costs nothing more. Your best possible grade stays {best} of 10.',
     notYet: 'Challenge {number}: not done yet',
     resetDone: 'Your cluster is back at the start of challenge {number}',
     goalMet: 'Goal met. One question, and only your first answer counts',
@@ -62,7 +63,7 @@ const en = {
     open: '▶ open',
     optional: 'optional',
     pending: 'to do',
-    average: 'Mean of the challenges',
+    challengeName: 'challenge {number}',
     exam: 'Exam',
     hints: 'Hints',
     minutes: 'Minutes',
@@ -70,7 +71,7 @@ const en = {
       'A lesson counts as passed with its guided part, where hints are free. Its challenge and the exam have grades of their own.',
     examResult: 'Exam: {verdict}. To see how the grade came about: `/pve learn exam result`',
     openChallenges:
-      'Your grade comes from the challenges. Still to do: {numbers}. Begin with `/pve learn challenge {first}`.',
+      'Your grade comes from the challenges. Still to do: {challenges}. Begin with `/pve learn challenge {first}`.',
   },
   buttons: {
     challenge: 'Challenge',
@@ -93,7 +94,7 @@ export const courseTexts = defineTexts({
     whenDone: 'Cuando termines: `/pve aprender comprobar`. Si no sabes cómo seguir: `/pve aprender pista`.',
     terms: 'Términos nuevos: {terms}. Consúltalos así: `/pve glosario {first}`',
     taskDone: 'Tarea cumplida. Una pregunta para terminar la lección {number}',
-    howToAnswer: 'Pulsa un botón, o responde así: `/pve aprender responder a`.',
+    howToAnswer: 'Pulsa un botón o escribe la letra de tu respuesta.',
     invitation: '¿Primera vez con Proxmox? `/pve aprender empezar` abre un curso en tu propio clúster simulado.',
     wayBack:
       'Tu lección: `/pve aprender empezar` · una pista: `/pve aprender pista` · cuando termines: `/pve aprender comprobar`',
@@ -123,8 +124,9 @@ export const courseTexts = defineTexts({
         'La meta vale {goal} puntos y una pregunta, {question}. Cada pista cuesta {perHint}, igual que cada comando que te dé. Mirar, comprobar, restablecer y usar los botones y comandos de otras tarjetas es gratis.',
       standing: 'Pistas hasta ahora: {used}. Todavía puedes llegar a {best} de 10.',
       isGraded: 'Tu nota es {grade} de 10: {verdict}. De aquí en adelante es práctica.',
-      hintPrice: 'Cuesta {perHint} puntos.',
-      solutionPrice: 'Te da los comandos. Cuesta {perHint} puntos, igual que cada uno de ellos.',
+      hintPrice: 'Con esta pista, tu nota máxima baja de {best} a {bestAfter} sobre 10.',
+      solutionPrice: 'Te da los comandos que faltan, y cada uno cuesta lo mismo que una pista.',
+      freeHint: 'Esta pista ya no resta. Tu nota máxima sigue siendo {best} sobre 10.',
       notYet: 'Reto {number}: todavía falta algo',
       resetDone: 'Tu clúster volvió al inicio del reto {number}',
       goalMet: 'Meta cumplida. Una pregunta, y solo cuenta tu primera respuesta',
@@ -146,14 +148,15 @@ export const courseTexts = defineTexts({
       open: '▶ abierta',
       optional: 'opcional',
       pending: 'pendiente',
-      average: 'Promedio de los retos',
+      challengeName: 'reto {number}',
       exam: 'Examen',
       hints: 'Pistas',
       minutes: 'Minutos',
       parts:
         'Una lección cuenta como aprobada con su parte guiada, donde las pistas son gratis. Su reto y el examen tienen nota propia.',
       examResult: 'Examen: {verdict}. Para ver de dónde sale la nota: `/pve learn exam result`',
-      openChallenges: 'Tu nota sale de los retos. Te faltan: {numbers}. Empieza con `/pve aprender reto {first}`.',
+      openChallenges:
+        'Tu nota sale de los retos. Te falta hacer: {challenges}. Empieza con `/pve aprender reto {first}`.',
     },
     buttons: {
       challenge: 'Reto',
@@ -178,6 +181,11 @@ export const lessonErrorsEn = {
     hint: 'Ask an admin to add the section "classroom" to the configuration, or start a class on your own computer: see docs/guide/teaching.md.',
   },
   'no-lesson': { says: 'You have not started the course yet.', hint: 'learn start', button: 'Start the course' },
+  'lesson-not-loaded': {
+    says: 'Your open lesson is not in the course now. Your results are kept.',
+    hint: 'learn next',
+    button: 'Next lesson',
+  },
   'no-such-lesson': { says: 'There is no lesson {number}. The last one is {last}.', hint: 'learn progress' },
   'no-such-answer': {
     says: 'The answers to this question are {letters}.',
@@ -209,6 +217,11 @@ export const lessonErrorsEs = defineTranslation(lessonErrorsEn, {
   'course-off': {
     says: 'El curso no está activado en esta instalación.',
     hint: 'Pide a un administrador que agregue la sección «classroom» a la configuración, o abre una clase en tu computadora: consulta docs/es/teaching.md.',
+  },
+  'lesson-not-loaded': {
+    says: 'Tu lección abierta no está ahora en el curso. Tus resultados se conservan.',
+    hint: 'aprender siguiente',
+    button: 'Siguiente lección',
   },
   'no-such-lesson': { says: 'No hay una lección {number}. La última es la {last}.', hint: 'aprender progreso' },
   'no-such-answer': {

@@ -6,11 +6,11 @@
  * passes.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import type { Tone } from '../../core/message.ts'
+import type { Field, Tone } from '../../core/message.ts'
 import type { ChallengeResult } from './classroom/student.ts'
-import { gradeChallenge, isPassing, passMark, points, scoreGoal } from './grades.ts'
+import { gradeChallenge, isPassing, type Mean, type Means, passMark, points, scoreGoal } from './grades.ts'
 
-const strings = defineTexts({
+export const verdictStrings = defineTexts({
   en: {
     passed: 'passed',
     failed: 'not passed',
@@ -18,6 +18,11 @@ const strings = defineTexts({
     goal: 'goal {points}/{max}',
     question: 'question {points}/{max}',
     unanswered: 'question not answered yet',
+    soFar: 'Mean so far',
+    final: 'Final mean',
+    done: 'Challenges done',
+    meanRule:
+      'The mean so far is that of the required challenges that are done. In the final mean, the others count as 0. Neither includes the exam.',
     hints: 'hints: {count}',
     givenLines: 'commands given: {lines}',
   },
@@ -28,30 +33,50 @@ const strings = defineTexts({
     goal: 'meta {points}/{max}',
     question: 'pregunta {points}/{max}',
     unanswered: 'pregunta aún sin responder',
+    soFar: 'Promedio actual',
+    final: 'Promedio final',
+    done: 'Retos hechos',
+    meanRule:
+      'El promedio actual es el de los retos obligatorios ya hechos. En el promedio final, los demás cuentan como 0. Ninguno incluye el examen.',
     hints: 'pistas: {count}',
     givenLines: 'comandos dados: {lines}',
   },
 })
 
-export const describePassMark = (language: Language): string => interpolate(strings[language].passMark, { passMark })
+export const describePassMark = (language: Language): string =>
+  interpolate(verdictStrings[language].passMark, { passMark })
 
 export const describeVerdict = (grade: number, language: Language): string =>
-  isPassing(grade) ? strings[language].passed : strings[language].failed
+  isPassing(grade) ? verdictStrings[language].passed : verdictStrings[language].failed
 
 export const toneOfGrade = (grade: number): Tone => (isPassing(grade) ? 'good' : 'warning')
 
+export const formatMean = ({ value }: Mean): string => value?.toFixed(1) ?? '–'
+
+export const formatDoneCount = ({ gradedCount, requiredCount }: Means): string => `${gradedCount}/${requiredCount}`
+
+/** Builds the fields with a student's two means and the number of challenges behind them. */
+export function listMeanFields(means: Means, language: Language): Field[] {
+  const texts = verdictStrings[language]
+  const meanFields = (['soFar', 'final'] as const).map((kind): Field => {
+    const field = { name: texts[kind], value: formatMean(means[kind]) }
+    const { isPassed } = means[kind]
+    return isPassed === undefined ? field : { ...field, tone: isPassed ? 'good' : 'warning' }
+  })
+  return [...meanFields, { name: texts.done, value: formatDoneCount(means) }]
+}
+
 /**
- * Explains a challenge's grade, or returns `undefined` if it has none yet. For example: `not passed: goal 3/7 (hints:
- * 1; commands given: «vm start vm:web1»), question 3/3`.
+ * Explains a challenge's points, or returns `undefined` if its goal isn't met yet. For example: `not passed: goal 3/7
+ * (hints: 1; commands given: «vm start vm:web1»), question 3/3`.
  *
  * The text has to be short, because Slack limits a table to 9000 characters and it may have up to 60 lessons.
  */
 export function explainChallenge(challenge: ChallengeResult | undefined, language: Language): string | undefined {
-  const grade = gradeChallenge(challenge)
-  if (!challenge || grade === undefined) return undefined
+  if (!challenge?.isGoalMet) return undefined
 
-  const texts = strings[language]
-  const { hintCount, givenLines, firstAnswer } = challenge
+  const texts = verdictStrings[language]
+  const { hintCount, givenLines } = challenge
   const goalPoints = scoreGoal(challenge)
 
   const deductions: string[] = []
@@ -63,8 +88,9 @@ export function explainChallenge(challenge: ChallengeResult | undefined, languag
   let goal = interpolate(texts.goal, { points: goalPoints, max: points.goal })
   if (deductions.length > 0) goal += ` (${deductions.join('; ')})`
 
-  const question = firstAnswer
-    ? interpolate(texts.question, { points: grade - goalPoints, max: points.question })
-    : texts.unanswered
+  const grade = gradeChallenge(challenge)
+  if (grade === undefined) return `${goal}, ${texts.unanswered}`
+
+  const question = interpolate(texts.question, { points: grade - goalPoints, max: points.question })
   return `${describeVerdict(grade, language)}: ${goal}, ${question}`
 }

@@ -62,12 +62,12 @@ interface PendingTimer extends Timer {
   order: number
 }
 
-export function createClock(options: { wall?: WallClock; speed?: number } = {}): Clock {
+export function createClock(options: { wall?: WallClock; speed?: number; secondsBehind?: number } = {}): Clock {
   const wall = options.wall ?? nodeTimers
   let speed = validSpeed(options.speed ?? 1)
   // The anchor pairs a real time with a simulated one. `now` extrapolates from it at the current speed.
   let anchorWallMs = wall.now()
-  let anchorTime = anchorWallMs / 1000
+  let anchorTime = anchorWallMs / 1000 - (options.secondsBehind ?? 0)
   let pending: PendingTimer[] = []
   let realTimer: unknown
   let lastOrder = 0

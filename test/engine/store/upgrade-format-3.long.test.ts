@@ -175,9 +175,11 @@ describe('after an upgrade from da049b8a', () => {
 
   test('a student has their grades and their cluster', async () => {
     const recorded = await quorum.chat.card(({ table }) => table !== undefined, 'the earlier grades', 'grades')
-    // That release didn't mark a failing grade.
+    // That release didn't mark a failing grade, and had only the final mean, which was 0 without any grade.
     const grades = (await quorum.ask('class grades')).replaceAll('✗', '')
-    expect(JSON.parse(grades).table.rows).toEqual(recorded.message.table!.rows)
+    const rows: string[][] = JSON.parse(grades).table.rows
+    const earlierColumns = rows.map(([name, , final, , ...others]) => [name, final!.replace('–', '0.0'), ...others])
+    expect(earlierColumns).toEqual(recorded.message.table!.rows)
 
     const { table } = await askAsStudent(quorum, 'vm list')
     expect(table?.rows.filter((row) => row.includes('running'))).toHaveLength(3)

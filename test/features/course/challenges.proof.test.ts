@@ -93,7 +93,7 @@ describe('one challenge', () => {
 
   test('asks before a hint costs points', async () => {
     const asked = await eva.say('no entiendo')
-    expect(JSON.stringify(asked.message.fields)).toContain('Cuesta 2 puntos')
+    expect(JSON.stringify(asked.message.fields)).toContain('baja de 10 a 8 sobre 10')
     await eva.click(asked, 'cancel')
     expect(challenge().hintCount).toBe(0)
   })
@@ -145,7 +145,10 @@ describe('one challenge', () => {
     const { state, text, fields } = (await eva.say('aprender siguiente')).message
     expect(state).toBe('info')
     expect(commandsIn(text)).toEqual(['/pve aprender reto 2', '/pve aprender examen'])
-    expect(fields![0]).toMatchObject({ name: 'Promedio de los retos', value: '0.6/10' })
+    expect(fields!.slice(0, 2)).toEqual([
+      { name: 'Promedio actual', value: '7.0', tone: 'good' },
+      { name: 'Promedio final', value: '0.6' },
+    ])
   })
 })
 

@@ -130,8 +130,8 @@ describe('the cards of a practice cluster', () => {
 
   test('a ready-made cluster has one name, and no link to pages that the simulator lacks', async () => {
     const { read } = await openLesson('alba', 1)
-    expect(await read('status cluster:practice')).toContain('El clúster practice funciona bien')
-    expect(await read('cluster info')).toContain('Clúster practice')
+    expect(await read('status cluster:practice')).toContain('El clúster práctica funciona bien')
+    expect(await read('cluster info')).toContain('Clúster práctica')
 
     const vm = await read('vm show web1')
     expect(vm).toContain('no hay en una simulación')

@@ -9,6 +9,7 @@ import {
   readOwnLessons,
 } from '../../../src/features/course/lessons/lesson-folder.ts'
 import { parseMarkdown, toCardText } from '../../../src/features/course/lessons/markdown.ts'
+import { parseLesson } from '../../../src/features/course/lessons/parse-lesson.ts'
 
 const example = readFileSync('examples/lessons/snapshots.yaml', 'utf8')
 
@@ -154,7 +155,8 @@ describe('a lesson file', () => {
     ['- guest: web1', '- gest: web1', 'must have one of these keys: guest, online'],
     ['terms: [snapshot', 'terms: [photo', 'is not in the glossary'],
     ['steps:', 'stepps:', 'Did you mean steps?'],
-    ['goal: ', 'goal: first: ', 'is not valid YAML'],
+    ['goal: ', 'goal: first: ', 'Put the text in quotes'],
+    ['title: ', 'title: Backups: ', 'Put the text in quotes'],
     ['title: ', `title: ${'x'.repeat(60)}`, 'the limit is 60 characters'],
     [`- guest: \${vm}`, `- guest: \${machine}`, 'is not under challenge.draw'],
     ['gib: 2..8', 'gib: 8..2', 'a range such as 2..6'],
@@ -176,6 +178,21 @@ describe('a lesson file', () => {
   test.each(['Un día 👩‍💻', '«Vuelta»'])('may have the title %s', (title) => {
     const { lessons } = read({ 'a.yaml': example.replace(/^title: .*/m, `title: ${title}`) })
     expect(lessons[0]!.title.es).toBe(title)
+  })
+
+  test.each([
+    ['a guest that the start lacks', '- guest: web9', ['checks[0].guest']],
+    ['a guest that students create', '- guest: web9\n    is: vm', []],
+  ])('that checks %s has these warnings', (_, check, paths) => {
+    const parsed = parseLesson(example.replace('- guest: web1', check), { id: 'own:a', isBuiltIn: false })
+    expect('trials' in parsed && parsed.trials.warnings.map(({ path }) => path)).toEqual(paths)
+  })
+
+  test.each([
+    ['examples/lessons/snapshots.yaml', 'this is a file: give the folder'],
+    ['examples/no-lessons', 'the folder does not exist'],
+  ])('is not found in %s, and the fault says why', (path, says) => {
+    expect(readOwnLessons(path)).toMatchObject([{ faults: [{ says: { en: expect.stringContaining(says) } }] }])
   })
 
   test('needs exactly one right answer', () => {

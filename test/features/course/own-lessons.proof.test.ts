@@ -177,6 +177,6 @@ test('an open challenge keeps its VM after the teacher has edited the list', asy
 test('a student whose lesson was removed goes on with the course', async () => {
   await course.restart({ classroom: { students: ['web:*'], teachers: [], size: 5 } })
   const student = course.student('ana', 'en')
-  expect((await student.say('learn check')).message.error?.code).toBe('no-lesson')
+  expect((await student.say('learn check')).message.error?.code).toBe('lesson-not-loaded')
   expect((await student.say('learn next')).message.title).toContain('Lesson 1 of 13')
 })

@@ -170,6 +170,8 @@ export interface Lesson {
   isPassed: boolean
   /** Set if the grade for the lesson's challenge, or for the exam, is below the pass mark. */
   isFailed?: boolean
+  /** If false, the lesson needs no cluster panel. */
+  usesCluster: boolean
   /** A warning about the penalty for cutting a node's power or network. Only set during an exam. */
   cutWarning?: string
   buttons: { label: string; line: string }[]
@@ -197,6 +199,10 @@ export interface Gradebook {
   titles: string[]
   /** The legend: each symbol that can appear in place of a grade, with its meaning. */
   signs: string[]
+  /** The headings of the means, and the sentence that explains them. */
+  meanTexts: Record<'soFar' | 'final' | 'done' | 'meanRule', string>
+  /** Set if students have grades in lessons that aren't loaded. */
+  warning: string | undefined
   /** The lowest passing grade, out of 10. */
   passMark: number
   students: GradedStudent[]
@@ -207,8 +213,14 @@ export interface GradedStudent {
   name: string
   lessons: GradebookEntry[]
   exam: GradebookEntry
-  mean: number
-  isMeanPassed: boolean
+  means: { soFar: GradebookMean; final: GradebookMean; gradedCount: number; requiredCount: number }
+}
+
+export interface GradebookMean {
+  /** Undefined while the student has no grade. */
+  value: number | undefined
+  /** Undefined while it is too early to tell. */
+  isPassed: boolean | undefined
 }
 
 export interface GradebookEntry {

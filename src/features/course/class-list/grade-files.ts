@@ -28,9 +28,9 @@ export interface GradeFile {
 const maxGrade = 10
 
 /** The identifiers that Moodle can match by. Email is first because every site has it, unlike ID numbers. */
-const moodleKinds = ['email', 'idNumber', 'username'] as const
+export const moodleKinds = ['email', 'idNumber', 'username'] as const
 
-const moodleHeadings = defineTexts({
+export const moodleHeadings = defineTexts({
   en: { email: 'Email address', idNumber: 'ID number', username: 'Username' },
   es: { email: 'Dirección de correo', idNumber: 'Número de ID', username: 'Nombre de usuario' },
 })
@@ -103,13 +103,12 @@ function listGradeHeadings(lessons: readonly Lesson[], language: Language): stri
 
 /**
  * Returns a student's grades in the order of `listGradeHeadings`. Both importers accept a decimal point in any
- * language. The mean is left empty until the student has a grade, because a mean of 0 would fail them.
+ * language. The mean is the final one, and is empty until the student has a grade in a required challenge.
  */
 function listGrades(student: StudentRecord, lessons: readonly Lesson[]): string[] {
   const row = gradeStudent(student, lessons)
   const challenges = row.lessons.filter((_, index) => lessons[index]!.drawChallenge)
-  const hasGrade = [row.exam, ...challenges].some(({ grade }) => grade !== undefined)
-  const mean = hasGrade ? row.mean : undefined
+  const mean = row.means.final.value
   return [row.exam.grade, mean, ...challenges.map(({ grade }) => grade)].map((grade) => String(grade ?? ''))
 }
 

@@ -10,9 +10,18 @@ import { defineTexts, interpolate, type Language } from '../../../core/language.
 import type { Message, Table } from '../../../core/message.ts'
 import { tableOf } from '../../../core/table.ts'
 import { explainCountedExam } from '../exam/result-card.ts'
-import { averageGrade, isPassing, type Marks, markExam, markLesson } from '../grades.ts'
+import { averageGrades, isPassing, type Marks, type Means, markExam, markLesson } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
-import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from '../verdict.ts'
+import {
+  describePassMark,
+  describeVerdict,
+  explainChallenge,
+  formatDoneCount,
+  formatMean,
+  listMeanFields,
+  toneOfGrade,
+  verdictStrings,
+} from '../verdict.ts'
 import { numberTitles } from './results.ts'
 import type { ChallengeResult, LessonResult, Transcript } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
@@ -36,7 +45,7 @@ export interface GradebookRow {
   /** One entry per lesson, in course order. */
   lessons: GradeEntry[]
   exam: GradeEntry
-  mean: number
+  means: Means
 }
 
 export const gradebookStrings = defineTexts({
@@ -53,7 +62,6 @@ export const gradebookStrings = defineTexts({
     wrongAnswers: 'Wrong answers',
     minutes: 'Minutes',
     ofStudent: 'Grades of {name}',
-    meanRule: 'The mean is that of the required challenges, without the exam. One that is not done counts as 0.',
     examStates: {
       automatic: "Each student's first exam counts, whenever they take it.",
       open: 'The exam is open.',
@@ -81,7 +89,6 @@ export const gradebookStrings = defineTexts({
     wrongAnswers: 'Respuestas incorrectas',
     minutes: 'Minutos',
     ofStudent: 'Notas de {name}',
-    meanRule: 'El promedio es el de los retos obligatorios, sin el examen. Un reto sin nota cuenta como 0.',
     examStates: {
       automatic: 'Cuenta el primer examen de cada estudiante, sin importar cuándo lo dé.',
       open: 'El examen está abierto.',
@@ -107,7 +114,7 @@ export function gradeStudent({ identity, name, progress }: StudentRecord, lesson
     name,
     lessons: lessons.map((lesson) => buildLessonEntry(progress, lesson)),
     exam: buildExamEntry(progress),
-    mean: averageGrade(progress, lessons),
+    means: averageGrades(progress, lessons),
   }
 }
 
@@ -134,10 +141,10 @@ function buildExamEntry(progress: Transcript): GradeEntry {
   return { ...marks, stage: marks.grade === undefined ? 'begun' : 'graded' }
 }
 
-/** Describes whether the grade is a pass and, for a challenge, how it was calculated. Undefined without a grade. */
+/** Describes whether the grade is a pass and, for a challenge, its points. Undefined while there are none. */
 export function describeResult({ grade, challenge }: GradeEntry, language: Language): string | undefined {
-  if (grade === undefined) return undefined
-  return explainChallenge(challenge, language) ?? describeVerdict(grade, language)
+  if (challenge) return explainChallenge(challenge, language)
+  return grade === undefined ? undefined : describeVerdict(grade, language)
 }
 
 const stageSigns = { 'not-begun': '–', begun: '…', 'guided-passed': '✓', 'in-challenge': '▸', graded: '', passed: '✓' }
@@ -163,11 +170,13 @@ export function classGradesTable(rows: readonly GradebookRow[], language: Langua
   const signOf = (grade: number | undefined): string => (grade === undefined || isPassing(grade) ? '' : failedSign)
   const writeEntry = (entry: GradeEntry): string => abbreviateEntry(entry) + signOf(entry.grade)
 
+  const { soFar, final, done } = verdictStrings[language]
   return {
-    columns: [strings.student, strings.mean, strings.exam, strings.grades],
-    rows: rows.map(({ name, mean, exam, lessons }) => [
+    columns: [strings.student, soFar, final, done, strings.exam, strings.grades],
+    rows: rows.map(({ name, means, exam, lessons }) => [
       name,
-      mean.toFixed(1) + signOf(mean),
+      ...[means.soFar, means.final].map((mean) => formatMean(mean) + (mean.isPassed === false ? failedSign : '')),
+      formatDoneCount(means),
       writeEntry(exam),
       lessons.map(writeEntry).join(' '),
     ]),
@@ -180,14 +189,14 @@ export function studentGradesCard(student: StudentRecord, lessons: readonly Less
   const row = gradeStudent(student, lessons)
   const exam = explainCountedExam(student.progress, language)
 
-  const paragraphs = [`${strings.meanRule} ${describePassMark(language)}`]
+  const paragraphs = [`${verdictStrings[language].meanRule} ${describePassMark(language)}`]
   if (exam) paragraphs.unshift(`${exam.title}\n${exam.text}`)
 
   return {
     title: interpolate(strings.ofStudent, { name: row.name }),
     state: 'info',
     text: paragraphs.join('\n\n'),
-    fields: [{ name: strings.mean, value: row.mean.toFixed(1), tone: toneOfGrade(row.mean) }],
+    fields: listMeanFields(row.means, language),
     table: studentGradesTable(row, lessons, language),
   }
 }

@@ -29,7 +29,7 @@ const en = {
   },
   'not-a-student': {
     says: 'You are not a student of this course',
-    hint: 'Ask your teacher for the link of the class, or to add {identity} to `classroom.students` in quorum.yaml.',
+    hint: 'Ask your teacher for the link of the class, or to add your account: {identity}',
   },
   'not-started': { says: 'You have no practice cluster yet', hint: 'Start the course: `/pve learn start`' },
   'class-full': {
@@ -68,6 +68,9 @@ const en = {
     says: 'Your teacher has removed you from the course',
     hint: 'Your practice cluster and your progress are deleted. Direct messages to Quorum are no longer simulated.',
   },
+  'exam-closed': { says: 'The exam is closed', hint: 'An exam that you begin now is practice, and gives no grade.' },
+  'exam-begun': { says: 'You have begun the exam that counts', hint: '' },
+  'exam-replaced': { says: 'A later message about the exam replaces this one', hint: '' },
   'cluster-replaced': { says: 'Ended: the practice cluster was reset', hint: '' },
 } as const
 
@@ -96,7 +99,7 @@ const texts = defineTexts({
     },
     'not-a-student': {
       says: 'No eres estudiante de este curso',
-      hint: 'Pide a tu docente el enlace de la clase, o que agregue {identity} a `classroom.students` en quorum.yaml.',
+      hint: 'Pide a tu docente el enlace de la clase, o que agregue tu cuenta: {identity}',
     },
     'not-started': { says: 'Aún no tienes un clúster de práctica', hint: 'Empieza el curso: `/pve learn start`' },
     'class-full': {
@@ -135,6 +138,12 @@ const texts = defineTexts({
       says: 'Tu docente te quitó del curso',
       hint: 'Se eliminaron tu clúster de práctica y tu progreso. Los mensajes directos a Quorum ya no son simulados.',
     },
+    'exam-closed': {
+      says: 'El examen está cerrado',
+      hint: 'El examen que empieces ahora es de práctica y no da nota.',
+    },
+    'exam-begun': { says: 'Ya empezaste el examen que cuenta', hint: '' },
+    'exam-replaced': { says: 'Un aviso posterior sobre el examen reemplaza a este', hint: '' },
     'cluster-replaced': { says: 'Terminó: se restableció el clúster de práctica', hint: '' },
   },
 })

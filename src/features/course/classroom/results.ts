@@ -12,7 +12,7 @@ import type { Table } from '../../../core/message.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { escapeFormulas } from '../../../core/values/spreadsheet.ts'
 import { findOpenAttempt, isHandedIn, isPractice } from '../exam/attempt.ts'
-import { countChallengeHints } from '../grades.ts'
+import { countChallengeHints, sumEffort } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
 import { judgeRecovery } from './class-cut.ts'
 import type { Transcript } from './student.ts'
@@ -127,14 +127,14 @@ function describeRecovery(student: StudentRecord, language: Language): Cell | st
 export function resultsCsv(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
   const titles = numberTitles(lessons, language)
   const rows = students.map(({ name, identity, progress }) => {
-    const results = Object.values(progress.results)
+    const { hintCount, wrongAnswerCount } = sumEffort(progress, lessons)
     return [
       escapeTextCell(name),
       escapeTextCell(identity),
       countPassed(progress, lessons),
-      results.reduce((sum, { checkCount }) => sum + checkCount, 0),
-      results.reduce((sum, { hintCount }) => sum + hintCount, 0),
-      results.reduce((sum, { wrongAnswerCount = 0 }) => sum + wrongAnswerCount, 0),
+      lessons.reduce((sum, { id }) => sum + (progress.results[id]?.checkCount ?? 0), 0),
+      hintCount,
+      wrongAnswerCount,
       ...lessons.map(({ id }) => toDate(progress.results[id]?.passedAt)),
     ]
   })

@@ -38,6 +38,12 @@ export interface StudentRecord {
   changes?: OrderedChange[]
   /** The latest failure that the teacher caused in this student's cluster with `class cut`. */
   classCut?: ClassCut
+  /** Set for a teacher who is only trying out the course, and so is in no list of students. */
+  isTeacher?: boolean
+  /** The key of the card that has the course's buttons. */
+  newestCard?: string
+  /** The key of the card that says that the student's next exam counts, for as long as that is true. */
+  examNotice?: string | undefined
 }
 
 export const languageOf = (record: StudentRecord): Language => record.chosenLanguage ?? record.chatLanguage
@@ -49,10 +55,18 @@ export const newClusterId = (): string => randomBytes(8).toString('hex')
 /** The identity of the teacher in `quorum class`. They get a student record too if they try out a lesson. */
 export const teacherIdentity = 'web:teacher'
 
-/** Generates a random identity. Students of `quorum class` need one because they have no chat account. */
-export const newStudentIdentity = (): Identity => `web:student-${randomBytes(6).toString('hex')}`
+export const isStudent = ({ identity, isTeacher }: NewStudent): boolean => identity !== teacherIdentity && !isTeacher
 
-export type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
+const generatedPrefix = 'web:student-'
+
+/** Returns the student's chat account, or `undefined` if their identity is a random one that means nothing to people. */
+export const findAccount = ({ identity }: Pick<StudentRecord, 'identity'>): Identity | undefined =>
+  identity.startsWith(generatedPrefix) ? undefined : identity
+
+/** Generates a random identity. Students of `quorum class` need one because they have no chat account. */
+export const newStudentIdentity = (): Identity => generatedPrefix + randomBytes(6).toString('hex')
+
+export type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin' | 'isTeacher'>
 
 export function createRecord(student: NewStudent): StudentRecord {
   const startingState: StartingState = { scenario: 'cluster', steps: [] }

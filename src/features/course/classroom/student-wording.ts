@@ -10,6 +10,7 @@
  */
 
 import { swapCardName } from '../../../cluster/ceph/replace/replacement.ts'
+import { withRewordedError } from '../../../core/cards/error-card.ts'
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError, rewriteParts } from '../../../core/message.ts'
 import type { Translation } from '../../../core/placeholders.ts'
@@ -92,10 +93,9 @@ export function wordForStudent(message: Message, language: Language, cardKey?: s
   // An error has its own texts. If its hint gets replaced, also offer a button for the command in the new hint.
   if (!message.error) return reworded
 
-  reworded.error = rewordError(message.error, strings)
-  if (reworded.error.hint !== message.error.hint)
-    reworded.actions = withFirstCommandButton(reworded.actions ?? [], reworded.error)
-  return reworded
+  const error = rewordError(message.error, strings)
+  if (error.hint !== message.error.hint) reworded.actions = withFirstCommandButton(reworded.actions ?? [], error)
+  return withRewordedError(reworded, error)
 }
 
 function rewordError(error: MessageError, texts: Texts): MessageError {
@@ -107,7 +107,7 @@ function rewordError(error: MessageError, texts: Texts): MessageError {
   // Offer the commands in the new hint, and keep only those old ones that it still mentions.
   const keptCommands = (error.commands ?? []).filter((line) => hint.includes(line))
   const offeredCommands = hint.match(/(?<=`)(?:learn \w+|status)(?=`)/g) ?? []
-  return { ...error, says, hint, commands: [...new Set([...offeredCommands, ...keptCommands])] }
+  return { ...error, says, hint, isHintOnButton: false, commands: [...new Set([...offeredCommands, ...keptCommands])] }
 }
 
 /** Adds a button for the error's first command only, so that nobody clicks `learn reset` instead of `learn restore`. */

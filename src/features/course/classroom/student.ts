@@ -41,10 +41,10 @@ export interface StudentCluster {
    */
   reset(state: StartingState): Promise<void>
   /**
-   * Applies a physical change, such as cutting a node's power.
+   * Applies a physical change, such as cutting a node's power, and saves the cluster.
    * @throws Error if the cluster has no such node.
    */
-  change(change: HardwareChange): void
+  change(change: HardwareChange): Promise<void>
   /** Returns the speed of the simulation, in simulated seconds per real second. */
   speed(): number
   setSpeed(speed: number): void
@@ -127,6 +127,8 @@ export interface LessonView {
   isPassed: boolean
   /** Whether the student has a grade below the pass mark. */
   isFailed?: boolean
+  /** If false, the page leaves out the cluster panel. */
+  usesCluster: boolean
   /** What cutting a node would cost right now. If set, the page asks for confirmation before cutting one. */
   cutWarning?: string
   /** Clicking a button sends its command `line` to the chat. */

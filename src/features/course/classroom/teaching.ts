@@ -55,7 +55,7 @@ export interface Teaching {
   lessons: readonly Lesson[]
   exam: ExamControl
   isTeacher(identity: Identity): Promise<boolean>
-  /** Returns all students, sorted by name. */
+  /** Returns all students, sorted by name, but no teacher who is trying out the course. */
   students(): StudentRecord[]
   /** Applies the change to the cluster of every student who isn't being graded, and notifies them. */
   switchAll(change: ClassSwitch, act: TeacherAct): Promise<SwitchResult>
@@ -70,7 +70,7 @@ export interface Teaching {
 /** Returns the `Teaching` service, or throws a user error if the course is off or the caller isn't a teacher. */
 export async function requireTeacher({ teaching }: Services, { identity }: Caller): Promise<Teaching> {
   if (!teaching) throw teacherError('no-class')
-  if (!(await teaching.isTeacher(identity))) throw teacherError('not-a-teacher', { identity })
+  if (!(await teaching.isTeacher(identity))) throw teacherError('not-a-teacher')
   return teaching
 }
 
@@ -82,7 +82,7 @@ export const teacherErrors = defineTexts({
     },
     'not-a-teacher': {
       says: 'Only teachers can use this command.',
-      hint: 'An admin can add {identity} to classroom.teachers in quorum.yaml.',
+      hint: 'To see your own lessons and grades: `/pve learn progress`',
     },
   },
   es: {
@@ -92,7 +92,7 @@ export const teacherErrors = defineTexts({
     },
     'not-a-teacher': {
       says: 'Solo los docentes pueden usar este comando.',
-      hint: 'Un administrador puede agregar {identity} a classroom.teachers en quorum.yaml.',
+      hint: 'Para ver tus propias lecciones y notas: `/pve learn progress`',
     },
   },
 })

@@ -5,13 +5,15 @@
  * spreadsheets guess the type of each cell. A workbook stores the types explicitly.
  */
 import type { Cell, Row } from 'write-excel-file/node'
-import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language, type Locale } from '../../../core/language.ts'
 import { toWallClock } from '../../../core/values/wall-clock.ts'
-import { isPassing } from '../grades.ts'
+import { moodleHeadings, moodleKinds } from '../class-list/grade-files.ts'
+import { isPassing, type Mean } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
-import { describePassMark } from '../verdict.ts'
-import { describeResult, type GradebookRow, type GradeEntry, gradebookStrings } from './gradebook.ts'
+import { describePassMark, verdictStrings } from '../verdict.ts'
+import { describeResult, type GradeEntry, gradebookStrings, gradeStudent } from './gradebook.ts'
 import { numberTitles } from './results.ts'
+import { findAccount, type StudentRecord } from './student-files.ts'
 
 const sheetStrings = defineTexts({
   en: { details: 'Details', account: 'Account', stage: 'State', passedAt: 'Guided part passed ({tz})' },
@@ -20,18 +22,23 @@ const sheetStrings = defineTexts({
 
 /** Builds a workbook with two sheets: a row of grades per student, and a row of details per student and lesson. */
 export async function writeWorkbook(
-  students: readonly GradebookRow[],
+  records: readonly StudentRecord[],
   lessons: readonly Lesson[],
   { language, tz }: Locale,
 ): Promise<Buffer> {
   const strings = { ...gradebookStrings[language], ...sheetStrings[language] }
   const titles = numberTitles(lessons, language)
+  const students = records.map((record) => gradeStudent(record, lessons))
 
-  const gradeHeadings = [strings.student, strings.account, strings.mean, strings.exam, ...titles]
-  const gradeRows = students.map(({ name, identity, mean, exam, lessons: entries }) => [
+  const identifiers = listIdentifierColumns(records, language)
+  const { soFar, final } = verdictStrings[language]
+  const nameHeadings = [strings.student, ...identifiers.map(({ heading }) => heading)]
+  const gradeHeadings = [...nameHeadings, soFar, final, strings.exam, ...titles]
+  const gradeRows = students.map(({ name, means, exam, lessons: entries }, index) => [
     textCell(name),
-    textCell(identity),
-    ...[mean, exam.grade, ...entries.map(({ grade }) => grade)].map(gradeCell),
+    ...identifiers.map(({ values }) => textCell(values[index])),
+    ...[means.soFar, means.final].map(markedCell),
+    ...[exam, ...entries].map(({ grade }) => gradeCell(grade)),
   ])
 
   const countHeadings = [strings.grade, strings.hints, strings.wrongAnswers, strings.minutes]
@@ -57,9 +64,25 @@ export async function writeWorkbook(
   const { default: writeExcelFile } = await import('write-excel-file/node')
   return writeExcelFile([
     // The last argument has the widths of the leading columns, in characters.
-    layOutSheet(strings.grades, gradeHeadings, gradeRows, [32, 28]),
+    layOutSheet(strings.grades, gradeHeadings, gradeRows, [32, ...identifiers.map(() => 28)]),
     layOutSheet(strings.details, detailHeadings, detailRows, [32, 44, 36]),
   ]).toBuffer()
+}
+
+interface IdentifierColumn {
+  heading: string
+  /** One value per student. */
+  values: (string | undefined)[]
+}
+
+/** Returns a column for each kind of identifier that a student has: those of the class list, and the chat account. */
+function listIdentifierColumns(records: readonly StudentRecord[], language: Language): IdentifierColumn[] {
+  const listColumns = moodleKinds.map((kind) => ({
+    heading: moodleHeadings[language][kind],
+    values: records.map(({ listing }) => listing?.[kind]),
+  }))
+  const accountColumn = { heading: sheetStrings[language].account, values: records.map(findAccount) }
+  return [...listColumns, accountColumn].filter(({ values }) => values.some(Boolean))
 }
 
 /** Builds a sheet with a frozen header row and first column. Columns beyond `firstWidths` get a default width. */
@@ -73,21 +96,24 @@ function entryCells(entry: GradeEntry, { language, tz }: Locale): Row {
   const { stage, grade, hintCount, wrongAnswerCount, minutes, passedAt } = entry
   if (stage === 'not-begun') return []
 
-  const result = describeResult(entry, language)
-  const resultCell = result === undefined ? null : textCell(result)
+  const resultCell = textCell(describeResult(entry, language))
   return [gradeCell(grade), hintCount, wrongAnswerCount, minutes, timeCell(passedAt, tz), resultCell]
 }
 
 /** The `@` format keeps a name such as `=1+1` or `007` as text, even after someone edits the cell. */
-const textCell = (value: string): Cell => ({ value, type: String, format: '@' })
+const textCell = (value: string | undefined): Cell =>
+  value === undefined ? null : { value, type: String, format: '@' }
 
 /** The colors of Excel's built-in "Bad" cell style. */
 const failedStyle = { textColor: '#9C0006', backgroundColor: '#FFC7CE' }
 
-function gradeCell(value: number | undefined): Cell {
+function markedCell({ value, isPassed }: Mean): Cell {
   if (value === undefined) return null
-  return isPassing(value) ? { value, format: '0.0' } : { value, format: '0.0', ...failedStyle }
+  return isPassed === false ? { value, format: '0.0', ...failedStyle } : { value, format: '0.0' }
 }
+
+const gradeCell = (value: number | undefined): Cell =>
+  value === undefined ? null : markedCell({ value, isPassed: isPassing(value) })
 
 /**
  * Builds a cell with the local time in `tz`. Workbooks have no time zones and the library writes dates as UTC, so we

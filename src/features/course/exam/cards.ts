@@ -7,15 +7,16 @@
  */
 
 import { interpolate, type Language } from '../../../core/language.ts'
-import { type Action, commandButton, type Message } from '../../../core/message.ts'
+import type { Action, Message } from '../../../core/message.ts'
 import { spellOption } from '../../../syntax/spanish-arguments.ts'
+import { courseButtons } from '../cards.ts'
 import type { Transcript } from '../classroom/student.ts'
 import { passMark } from '../grades.ts'
 import { type ExamAttempt, isPractice } from './attempt.ts'
 import { causes, type Diagnosis, maxDiagnoses, type SuspectKind, subjectKinds } from './diagnosis.ts'
 import { backupStorage, type ExamCluster } from './exam-cluster.ts'
 import { examPoints } from './grading.ts'
-import { scenarioOf } from './scenario.ts'
+import { faultCount, scenarioOf } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 /** The command that each button runs. */
@@ -35,7 +36,7 @@ export const labelButtons = (names: readonly ExamButton[], language: Language): 
   names.map((name) => ({ label: examTexts[language].buttons[name], line: buttonLines[name] }))
 
 export const examButtons = (names: readonly ExamButton[], language: Language): Action[] =>
-  labelButtons(names, language).map(({ label, line }) => commandButton(line, label))
+  courseButtons(labelButtons(names, language))
 
 export const listAsBullets = (lines: readonly string[]): string => lines.map((line) => `• ${line}`).join('\n')
 
@@ -104,6 +105,6 @@ export function sheetCard({ diagnoses = [], activeSeconds, hintCount }: ExamAtte
     title: interpolate(sheet.title, { count: diagnoses.length, max: maxDiagnoses }),
     state: 'info',
     text: paragraphs.join('\n\n'),
-    actions: examButtons(['task', 'finish'], language),
+    actions: examButtons(diagnoses.length < faultCount ? ['task', 'finish'] : ['finish', 'task'], language),
   }
 }

@@ -37,16 +37,14 @@ function viewExam(progress: Transcript, language: Language): LessonView | undefi
   const attempt = findOpenAttempt(progress)
   if (!attempt) return undefined
 
-  const exam = {
-    number: 0,
-    title: titleOfExam(progress, language),
-    explanation: describeShop(scenarioOf(attempt), language),
-  }
+  const exam = { number: 0, title: titleOfExam(progress, language), usesCluster: true }
+  const story = describeShop(scenarioOf(attempt), language)
   if (!isHandedIn(attempt)) {
     const buttons = labelButtons(['sheet', 'finish'], language)
     return {
       ...exam,
-      task: describeWork(language),
+      task: story,
+      explanation: describeWork(language),
       isPassed: false,
       cutWarning: describePrice('node', language),
       buttons,
@@ -56,5 +54,5 @@ function viewExam(progress: Transcript, language: Language): LessonView | undefi
   const task = `${titleOfResult(attempt, progress, language)}\n${summarizeResult(attempt, language)}`
   const isPassed = isPassing(attempt.grade)
   const buttons = labelButtons([isPractice(attempt, progress) ? 'practice' : 'result', 'progress'], language)
-  return { ...exam, task, isPassed, isFailed: !isPassed, buttons }
+  return { ...exam, task, explanation: story, isPassed, isFailed: !isPassed, buttons }
 }

@@ -56,13 +56,16 @@ export function arrangeCourse(ownLessons: readonly Lesson[]): Lesson[] {
   return readBuiltInLessons().toSpliced(-1, 0, ...ownLessons)
 }
 
+const folderFaults: Record<string, 'no-folder' | 'not-a-folder'> = { ENOENT: 'no-folder', ENOTDIR: 'not-a-folder' }
+
 /** Reads a teacher's lessons in file name order. Each result has either the lesson or the file's errors. */
 export function readOwnLessons(folder: string): LessonFileResult[] {
   let files: string[]
   try {
     files = listLessonFiles(folder)
-  } catch {
-    return [rejectFile(folder, 'no-folder')]
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException
+    return [rejectFile(folder, folderFaults[code] ?? 'unreadable-folder')]
   }
   if (files.length === 0) return [rejectFile(folder, 'no-files')]
 

@@ -17,6 +17,7 @@ import { readYaml, translateIssue } from '../../blueprints/blueprint.ts'
 import { describeBlueprintFault } from '../../blueprints/describe.ts'
 import type { BlueprintFault } from '../../blueprints/schema.ts'
 import { blueprintEn, blueprintEs } from '../../blueprints/texts.ts'
+import { anyValue } from '../checks/schema.ts'
 import type { DrawnTask, Lesson, LessonTask, LessonText, ManualSteps } from '../lesson.ts'
 import { shuffle } from '../seeded.ts'
 import {
@@ -65,6 +66,8 @@ export interface Trials {
   starts: StartTrial[]
   challenges: ChallengeTrial[]
   commands: CommandTrial[]
+  /** Likely mistakes that need no trial, and don't keep the lesson from loading. */
+  warnings: LessonFault[]
 }
 
 export type ParsedLesson = { lesson: Lesson; trials: Trials } | { faults: LessonFault[] }
@@ -115,6 +118,10 @@ export function parseLesson(text: string, identity: Identity): ParsedLesson {
     commands: [
       ...validator.planCommandTrials(guided, []),
       ...filledChallenges.flatMap((filled) => validator.planCommandTrials(filled, ['challenge'])),
+    ],
+    warnings: [
+      ...validator.findAbsentGuests(toTask(file, file.start), []),
+      ...challenges.flatMap((filled) => validator.findAbsentGuests(toTask(filled!, file.start), ['challenge'])),
     ],
   }
   const challengeStart = challenges[0]?.start
@@ -181,6 +188,20 @@ class LessonValidator {
       describeUnknownArgument: (argument) =>
         this.#locate(path, describeLessonFault('unknown-argument', { line, argument })),
     }))
+  }
+
+  /** Finds checks of a guest that the start lacks, unless a check says with `is` which kind the student creates. */
+  findAbsentGuests({ checks, vmidByName }: LessonTask, taskPath: Path): LessonFault[] {
+    const startNames = [...vmidByName.keys()]
+    const createdNames = checks.flatMap((check) => (check.kind === 'guest' && check.is ? check.guest : []))
+    const knownNames = [anyValue, ...startNames, ...createdNames].map((name) => name.toLowerCase())
+
+    return checks.flatMap((check, index) => {
+      if (check.kind !== 'guest' || knownNames.includes(check.guest.toLowerCase())) return []
+
+      const says = describeLessonFault('absent-guest', { name: check.guest, names: startNames.join(', ') || '-' })
+      return this.#locate([...taskPath, 'checks', index, 'guest'], says)
+    })
   }
 
   listFaults(): LessonFault[] {

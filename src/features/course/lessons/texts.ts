@@ -26,7 +26,11 @@ const en = {
     'uses {argument}, which the command does not take: {line}. `/pve help COMMAND` lists its arguments',
   'same-name': 'the file has the same name as {file}, apart from its number: rename one',
   'too-many-lessons': 'the course is full: the limit is {limit} lessons',
-  'no-folder': 'the folder cannot be read: check its path and permissions',
+  'no-folder': 'the folder does not exist: check its path',
+  'not-a-folder': 'this is a file: give the folder that contains it',
+  'unreadable-folder': 'the folder cannot be read: check its permissions',
+  'absent-guest':
+    'names {name}, which is no guest of the start (it has: {names}). If students create it, add "is: vm", "is: clone" or "is: container"',
   'no-files': 'the folder has no file that ends in .yaml or .yml',
 } as const
 
@@ -58,7 +62,11 @@ export const lessonFaultTexts = defineTexts({
     'unknown-argument': 'usa {argument}, que el comando no acepta: {line}. `/pve ayuda COMANDO` muestra sus argumentos',
     'same-name': 'el archivo se llama igual que {file}, salvo por su número: cambia el nombre de uno',
     'too-many-lessons': 'el curso está lleno: el límite es de {limit} lecciones',
-    'no-folder': 'no se puede leer la carpeta: revisa su ruta y sus permisos',
+    'no-folder': 'la carpeta no existe: revisa su ruta',
+    'not-a-folder': 'esto es un archivo: indica la carpeta que lo contiene',
+    'unreadable-folder': 'no se puede leer la carpeta: revisa sus permisos',
+    'absent-guest':
+      'nombra a {name}, que no es un guest del estado inicial (tiene: {names}). Si lo crean los estudiantes, agrega «is: vm», «is: clone» o «is: container»',
     'no-files': 'la carpeta no tiene ningún archivo que termine en .yaml o .yml',
   },
 })

@@ -6,7 +6,7 @@ import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
 import { describeQuestion, learnButtons } from '../cards.ts'
 import type { ChallengeResult } from '../classroom/student.ts'
-import { countChallengeHints, gradeChallenge, isPassing, points, scoreGoal } from '../grades.ts'
+import { countChallengeHints, findBestGrade, gradeChallenge, isPassing, points, scoreGoal } from '../grades.ts'
 import type { Lesson, LessonTask } from '../lesson.ts'
 import { toCardText } from '../lessons/markdown.ts'
 import { courseTexts } from '../texts.ts'
@@ -43,13 +43,20 @@ export function challengeCard(challenge: Challenge, language: Language): Message
 /** Describes the best grade that is still possible, or the final grade once there is one, and the pass mark. */
 export function describeStanding({ result }: Challenge, language: Language): string {
   const texts = courseTexts[language].challenge
-  const grade = result.firstAnswer === undefined ? undefined : gradeChallenge(result)
+  const grade = gradeChallenge(result)
   const standing =
     grade === undefined
-      ? // The best grade is the goal's points, less the cost of the hints so far, plus the points for a correct answer.
-        interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
+      ? interpolate(texts.standing, { used: countChallengeHints(result), best: findBestGrade(result) })
       : interpolate(texts.isGraded, { grade, verdict: describeVerdict(grade, language) })
   return `${standing} ${describePassMark(language)}`
+}
+
+/** Describes what a hint does to the best possible grade. `change` is what taking the hint would store. */
+export function describeHintPrice({ result }: Challenge, change: Partial<ChallengeResult>, language: Language): string {
+  const { hintPrice, freeHint } = courseTexts[language].challenge
+  const best = findBestGrade(result)
+  const bestAfter = findBestGrade({ ...result, ...change })
+  return bestAfter === best ? interpolate(freeHint, { best }) : interpolate(hintPrice, { best, bestAfter })
 }
 
 export function challengeQuestionCard({ number, task }: Challenge, language: Language): Message {
@@ -58,7 +65,7 @@ export function challengeQuestionCard({ number, task }: Challenge, language: Lan
   return { title, state: 'ok', ...describeQuestion(task.question, `${number} challenge`, language) }
 }
 
-/** Shows the grade and how it adds up, below the given paragraphs. The challenge's goal must have been met. */
+/** Shows the grade and how it adds up, below the given paragraphs. The question must have been answered. */
 export function gradeCard({ number, result }: Challenge, paragraphs: readonly string[], language: Language): Message {
   const texts = courseTexts[language].challenge
   const grade = gradeChallenge(result)!

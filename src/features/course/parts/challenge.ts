@@ -33,7 +33,7 @@ import {
   resultOf,
   saveResult,
 } from '../progress.ts'
-import { checkGoal } from '../run-check.ts'
+import { checkGoal, usesCluster } from '../run-check.ts'
 import { newSeed } from '../seeded.ts'
 import { courseTexts } from '../texts.ts'
 import { describeInProxmox } from '../transfer.ts'
@@ -41,6 +41,7 @@ import {
   type Challenge,
   challengeCard,
   challengeQuestionCard,
+  describeHintPrice,
   describeStanding,
   gradeCard,
   writeGoal,
@@ -161,7 +162,7 @@ async function hint(context: PartContext): Promise<Plan> {
   const title = interpolate(texts.hintTitle, { number: hintCount, count: task.hints.length + 1 })
   return afterConfirmation({
     title,
-    warnings: [interpolate(texts.challenge.hintPrice, points)],
+    warnings: [describeHintPrice(challenge, { hintCount }, language)],
     async act() {
       const standing = describeStanding(await saveChallenge(student, challenge, { hintCount }), language)
       const text = `${toCardText(nextHint[language])}\n\n${standing}`
@@ -193,14 +194,15 @@ async function planSolution(challenge: Challenge, { caller: { language }, servic
     .filter((line) => !result.givenLines.includes(line))
   if (result.isGoalMet || newLines.length === 0) return answer(card)
 
+  const change = { hintCount, givenLines: [...result.givenLines, ...newLines] }
+  const price = describeHintPrice(challenge, change, language)
   return afterConfirmation({
     title,
-    warnings: [interpolate(texts.challenge.solutionPrice, points)],
+    warnings: [`${texts.challenge.solutionPrice} ${price}`],
+    // The price depends on the cluster, so ask again if it has changed before the student confirms.
+    state: price,
     async act() {
-      const saved = await saveChallenge(student, challenge, {
-        hintCount,
-        givenLines: [...result.givenLines, ...newLines],
-      })
+      const saved = await saveChallenge(student, challenge, change)
       return { state: 'ok', ...card, text: `${solution}\n\n${describeStanding(saved, language)}` }
     },
   })
@@ -272,6 +274,7 @@ function view(progress: Transcript, lessons: readonly Lesson[], language: Langua
     formatted: { task: parseMarkdown(task) },
     isPassed,
     isFailed: isGraded && !isPassed,
+    usesCluster: usesCluster(challenge.task),
     buttons: viewButtons(isGraded ? ['next', 'progress'] : ['check', 'hint', 'progress'], language),
   }
 }

@@ -40,7 +40,7 @@ import {
   resultOf,
   saveResult,
 } from '../progress.ts'
-import { checkGoal } from '../run-check.ts'
+import { checkGoal, usesCluster } from '../run-check.ts'
 import { courseTexts } from '../texts.ts'
 import { describeInProxmox } from '../transfer.ts'
 import type { CoursePart, PartContext } from './part.ts'
@@ -241,6 +241,7 @@ function view(progress: Transcript, lessons: readonly Lesson[], language: Langua
     task: toCardText(task),
     formatted: { explanation: parseMarkdown(topic), task: parseMarkdown(task) },
     isPassed,
+    usesCluster: usesCluster(lesson.guided),
     buttons: viewButtons(isPassed ? listButtonsAfterPassing(lesson) : ['check', 'hint', 'progress'], language),
   }
 }

@@ -33,7 +33,7 @@ steps:
   - en: 'See the matrix with equal weights: `/pve learn compare`'
     es: 'Mira la matriz con pesos iguales: `/pve aprender comparar`'
   - en: 'Choose weights for the shop, for example: `/pve learn compare installation:5 ha:4 scalability:1`'
-    es: 'Elige pesos para la tienda, por ejemplo: `/pve aprender comparar installation:5 ha:4 scalability:1`'
+    es: 'Elige pesos para la tienda, por ejemplo: `/pve aprender comparar instalación:5 ha:4 escalabilidad:1`'
   - en: Now think like a provider with a thousand servers. Change the weights until OpenStack wins.
     es: Ahora piensa como un proveedor con mil servidores. Cambia los pesos hasta que gane OpenStack.
 checks:
@@ -41,7 +41,7 @@ checks:
     order: [installation, scalability]
     says:
       en: 'A comparison for the shop is missing: `installation` must weigh more than `scalability`.'
-      es: 'Falta una comparación para la tienda: `installation` debe pesar más que `scalability`.'
+      es: 'Falta una comparación para la tienda: `instalación` debe pesar más que `escalabilidad`.'
   - comparison: OpenStack
     says:
       en: OpenStack has not won with any of your weights yet. A tie does not count.

@@ -219,6 +219,18 @@ function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
   ]
 }
 
+/** The index in `listBootSteps` from which a boot continues, by the stage that it is waiting for. */
+const firstStepByStage = { api: 1, ha: 4, startall: 5 }
+
+/** Restarts the timers of a node that was saved while it was booting, or before corosync had noticed a change. */
+export function resumeNode(sim: SimCluster, node: SimNode): void {
+  const steps = listBootSteps(sim, node)
+  if (node.power === 'booting') runBootSteps(sim, node, steps)
+  else if (node.bootAwaits) runBootSteps(sim, node, steps.slice(firstStepByStage[node.bootAwaits]))
+
+  if (node.member !== (isRunning(node) && node.network === 'up')) scheduleMembershipUpdate(sim, node)
+}
+
 function runBootSteps(sim: SimCluster, node: SimNode, steps: readonly BootStep[]): void {
   const [step, ...laterSteps] = steps
   if (!step) return

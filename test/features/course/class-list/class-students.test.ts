@@ -98,7 +98,7 @@ test('a size that is too small for the list is refused', () => {
   expect(() => readListFile(sampleListPath, { size: 3, language: 'en' })).toThrow('has 4 students, but --size is 3')
 })
 
-test('a start warns of results in own lessons that it has not loaded', async () => {
+test('a start warns of grades in own lessons that it has not loaded', async () => {
   await files.saveRecord(studentWith('Ana', { results: { 'own:snapshots': gradedResult(0, 5), ...progress.results } }))
 
   await start(undefined, [{ id: 'own:snapshots' } as Lesson])

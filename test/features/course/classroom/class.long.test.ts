@@ -1,13 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { once } from 'node:events'
+import { cp, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ListedMessage, Message } from '../../../../src/core/message.ts'
 import { resultsCsv } from '../../../../src/features/course/classroom/results.ts'
-import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
+import { StudentFiles, type StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import { ended } from '../../../bench/installation.ts'
+import { visibleText } from '../../../card-text.ts'
 import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { childEnv } from '../../../fixtures/child-env.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
@@ -15,6 +17,7 @@ import { barriers } from '../../../fixtures/readable.ts'
 import { program as programFolder } from '../../../fixtures/test-installation.ts'
 import { until } from '../../../until.ts'
 import { sampleListPath } from '../class-list/lists.ts'
+import { gradedResult } from './graded-students.ts'
 
 let program: ChildProcess
 let browser: Browser | undefined
@@ -53,8 +56,27 @@ async function enter(name: string, given = pin) {
   const get = (path: string) => fetch(`${url}/api/${path}`, { headers })
   const post = (path: string, body: object) =>
     fetch(`${url}/api/${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
-  return { status: reply.status, page: await reply.text(), get, post, member: await (await get('classroom')).json() }
+  const member = await (await get('classroom')).json()
+
+  /** Sends a line, and returns the first new card of Quorum that `isAnswer` accepts. */
+  async function say(
+    text: string,
+    isAnswer: (message: Message) => unknown,
+    channel = member.channel,
+  ): Promise<Message> {
+    const list = async (): Promise<ListedMessage[]> =>
+      (await (await get(`messages?channel=${channel}`)).json()).messages
+    const earlierIds = (await list()).map(({ id }) => id)
+    await post('messages', { channel, text })
+    return until(async () => {
+      const cards = (await list()).filter(({ id, author }) => author === 'quorum' && !earlierIds.includes(id))
+      return cards.map(({ message }) => message).find(isAnswer)
+    }, `the answer to ${text}`)
+  }
+  return { status: reply.status, page: await reply.text(), get, post, say, member }
 }
+
+const enterAsTeacher = () => enter('', new URL(teacherLink).searchParams.get('key')!)
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorum-class-'))
@@ -136,6 +158,28 @@ test.runIf(hasBrowser)('a student passes a lesson in the browser, and the teache
   const incident = page.getByRole('navigation', { name: 'Incidentes abiertos' }).getByText('pve2 fuera de línea')
   await incident.waitFor()
   expect(await barriers(page)).toEqual([])
+
+  // The teacher's view of the chat follows new messages, although the incident has a thread above them.
+  await page.getByRole('button', { name: 'Reconocer' }).first().click()
+  async function type(line: string): Promise<void> {
+    await page.locator('.entry').fill(line)
+    await page.locator('.entry').press('Enter')
+    await page.locator('.said', { hasText: line }).waitFor()
+  }
+  await page.locator('.replies').first().waitFor()
+  await type('aprender progreso')
+  await page.getByRole('heading', { name: 'lecciones aprobadas' }).waitFor()
+
+  await teacher.getByRole('button', { name: 'Ana', exact: true }).click()
+  const chat = teacher.getByRole('region', { name: 'Chat of Ana' })
+  await chat.locator('.replies').first().waitFor()
+  await type('aprender velocidad')
+  await until(async () => {
+    const box = await chat.boundingBox()
+    const newest = await chat.locator('.said', { hasText: 'aprender velocidad' }).boundingBox()
+    return newest!.y < box!.y + box!.height
+  }, 'the newest line to be in view')
+
   await page.setViewportSize({ width: 360, height: 740 })
   for (const [tab, part] of Object.entries({ Lección: '.panel', Clúster: '.cluster', Chat: '.chat' })) {
     await page.locator('.tabs').getByText(tab).click()
@@ -158,6 +202,26 @@ test('after a restart the PINs hold, the cluster is as it was left, and a full c
   expect((await (await back.get('classroom/lab')).json()).nodes[2]).toMatchObject({ network: 'cut', online: false })
 })
 
+test('a crash keeps what the chat has called done, also while a node is booting', async () => {
+  const student = await enter(hostileName, first.member.personalPin)
+  await student.post('classroom/lab/nodes/pve3', { network: 'up' })
+  await student.post('classroom/lab/nodes/pve3', { power: 'off' })
+  await student.post('classroom/lab/nodes/pve3', { power: 'on' })
+  await student.say('vm set 9000 cores:3', ({ job, state }) => job && state === 'ok')
+
+  program.kill('SIGKILL')
+  await once(program, 'exit')
+  await startProgram()
+
+  const back = await until(async () => {
+    const entered = await enter(hostileName, first.member.personalPin)
+    return entered.status === 303 && entered
+  }, 'the class to open')
+  expect(visibleText(await back.say('vm show 9000', ({ title }) => title.includes('9000')))).toContain('CPU: 3 cores')
+  expect((await (await back.get('classroom/lab')).json()).nodes[2]).toMatchObject({ power: 'on', network: 'up' })
+  await until(async () => (await (await back.get('classroom/lab')).json()).nodes[2].online, 'the boot to go on')
+})
+
 test('a list closes the class to other names, keeps who has joined, and holds after a start without it', async () => {
   await ended(program)
   expect(await startProgram(['--roster', sampleListPath])).toContain('The exam is closed')
@@ -175,21 +239,49 @@ test('a list closes the class to other names, keeps who has joined, and holds af
 })
 
 test('the teacher exports the listed students, learns who is left out, and removes one by identifier', async () => {
-  const teacher = await enter('', new URL(teacherLink).searchParams.get('key')!)
-  async function say(text: string, isAnswer: (message: Message) => unknown): Promise<Message> {
-    await teacher.post('messages', { channel: 'class', text })
-    return until(async () => {
-      const { messages }: { messages: ListedMessage[] } = await (await teacher.get('messages?channel=class')).json()
-      return messages.map(({ message }) => message).find(isAnswer)
-    }, `the answer to ${text}`)
-  }
+  const teacher = await enterAsTeacher()
 
-  const moodle = await say('class export moodle', ({ title }) => title === 'Grades for Moodle')
+  const moodle = await teacher.say('class export moodle', ({ title }) => title === 'Grades for Moodle', 'class')
   expect(moodle.files?.[0]?.text).toContain('\r\nluis.vera2@example.edu,0104567890,Luis Vera,,,')
   expect(moodle.fields?.[1]?.value).toContain('=1+1')
 
-  const removal = await say('class remove 0104567890', ({ title }) => title.includes('Remove'))
+  const removal = await teacher.say('class remove 0104567890', ({ title }) => title.includes('Remove'), 'class')
   expect(removal.title).toContain('Luis Vera (0104567890)')
+})
+
+test('a teacher who tries a lesson is in no list of students', async () => {
+  const teacher = await enterAsTeacher()
+  const readStudents = async () => (await (await teacher.get('classroom/grades')).json()).students
+  const before = await readStudents()
+
+  await teacher.say('learn start', ({ title }) => title.startsWith('Lesson 1'))
+
+  expect(await readStudents()).toEqual(before)
+})
+
+test('the folder of lessons is remembered, and nothing is exported while a graded lesson is missing', async () => {
+  const lessons = join(folder, 'lessons')
+  await cp('examples/lessons/snapshots.yaml', join(lessons, 'snapshots.yaml'))
+  await ended(program)
+  await startProgram(['--lessons', lessons])
+  await ended(program)
+
+  const files = new StudentFiles(join(folder, 'class', 'students'), () => {})
+  const student = (await files.readRecords()).find(({ listing }) => listing)!
+  await files.saveRecord({ ...student, progress: { results: { 'own:snapshots': gradedResult(1, 1) } } })
+  await startProgram([])
+  const moodle = await (await enterAsTeacher()).say('class export moodle', ({ files }) => files, 'class')
+  expect(moodle.files![0]!.text).toContain('14. A way back')
+
+  await ended(program)
+  await rename(lessons, `${lessons}-moved`)
+  await startProgram([])
+  const teacher = await enterAsTeacher()
+  for (const what of ['results', 'grades', 'moodle', 'canvas']) {
+    const { error } = await teacher.say(`class export ${what}`, ({ error, files }) => error ?? files, 'class')
+    expect(error?.says, what).toContain('not loaded: snapshots')
+  }
+  expect((await (await teacher.get('classroom/grades')).json()).warning).toContain('not loaded: snapshots')
 })
 
 test('after ten wrong PINs a device has to wait', async () => {

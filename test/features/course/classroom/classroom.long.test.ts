@@ -12,7 +12,7 @@ let course: CourseBot
 let ana: ReturnType<CourseBot['student']>
 let luis: typeof ana
 let admin: typeof ana
-const classroom = { students: ['web:ana', 'web:luis', 'web:eva'], teachers: [], size: 3 }
+const classroom = { students: ['web:admin', 'web:ana', 'web:luis', 'web:eva'], teachers: [], size: 3 }
 
 const text = (value: unknown) => JSON.stringify(value)
 const powerOf = async (student: typeof ana) => (await student.sim()).cluster.nodes.map(({ power }) => power)

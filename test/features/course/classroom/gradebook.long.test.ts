@@ -8,7 +8,7 @@ import { isBeingGraded } from '../../../../src/features/course/classroom/class-c
 import { classGradesTable, gradeStudent } from '../../../../src/features/course/classroom/gradebook.ts'
 import { progressTable, resultsCsv } from '../../../../src/features/course/classroom/results.ts'
 import type { LessonResult, Transcript } from '../../../../src/features/course/classroom/student.ts'
-import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
+import { newStudentIdentity, type StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import { announcementCard } from '../../../../src/features/course/classroom/teacher-cards.ts'
 import { writeWorkbook } from '../../../../src/features/course/classroom/workbook.ts'
 import type { Lesson } from '../../../../src/features/course/lesson.ts'
@@ -33,6 +33,7 @@ test.each<[string, LessonResult | undefined]>([
   ['begun', counts],
   ['guided-passed', { ...counts, passedAt }],
   ['in-challenge', { ...counts, passedAt, challenge: { seed: 1, hintCount: 0, givenLines: [] } }],
+  ['in-challenge', { ...counts, passedAt, challenge: { seed: 1, hintCount: 1, givenLines: [], isGoalMet: true } }],
 ])('a lesson that is %s has no grade', (stage, result) => {
   const student = studentWith('Ana', { results: result ? { l1: result } : {} })
   expect(gradeStudent(student, lessons).lessons[0]).toMatchObject({ stage, grade: undefined })
@@ -74,13 +75,37 @@ test('the CSV of the results has no grades, and keeps its commas and its times i
   const student = studentWith('Ana', { results: { l1: gradedResult(1, 12) } }, 'web:ana')
   expect(resultsCsv([student], lessons, 'en')).toBe(
     '\uFEFF"Student","Account","Passed","Checks","Hints","Wrong answers","1. Votes","2. Votes"\r\n' +
-      `"Ana","web:ana",1,2,1,2,${passedAt},\r\n`,
+      `"Ana","web:ana",1,2,2,2,${passedAt},\r\n`,
   )
+})
+
+test('the CSV of the results has the same hints and wrong answers as the gradebook', () => {
+  const challenge = { seed: 1, hintCount: 2, givenLines: ['vm start'], isGoalMet: true, firstAnswer: 'wrong' as const }
+  const results = { l1: gradedResult(1, 1), l2: { ...gradedResult(0, 1), challenge }, 'own:gone': gradedResult(1, 1) }
+  const student = studentWith('Ana', { results }, 'web:ana')
+
+  const entries = gradeStudent(student, lessons).lessons
+  expect(entries.map(({ hintCount, wrongAnswerCount }) => [hintCount, wrongAnswerCount])).toEqual([
+    [2, 2],
+    [4, 3],
+  ])
+  expect(resultsCsv([student], lessons, 'en')).toContain('"web:ana",2,4,6,5,')
+})
+
+test.each<[string, number[], string[]]>([
+  ['no grade', [], ['–', '–', '0/4']],
+  ['good grades so far', [1, 0], ['9.0', '4.5', '2/4']],
+  ['bad grades so far', [2, 2], ['6.0✗', '3.0', '2/4']],
+  ['all grades, which fail', [2, 2, 2, 1], ['6.5✗', '6.5✗', '4/4']],
+])('a student with %s fails only by the work that is done', (_, hintCounts, cells) => {
+  const results = Object.fromEntries(hintCounts.map((count, index) => [`l${index + 1}`, gradedResult(count, 1)]))
+  const row = gradeStudent(studentWith('Ana', { results }), makeLessons(4))
+  expect(classGradesTable([row], 'en').rows[0]!.slice(1, 4)).toEqual(cells)
 })
 
 /** Reads cells by their address, such as `A2`: a string if the workbook says that it is text, else a number. */
 async function exportCells(student: StudentRecord, sheet: number, tz = 'UTC'): Promise<Record<string, unknown>> {
-  const files = unzipSync(await writeWorkbook([gradeStudent(student, lessons)], lessons, { language: 'es', tz }))
+  const files = unzipSync(await writeWorkbook([student], lessons, { language: 'es', tz }))
   const texts = [...strFromU8(files['xl/sharedStrings.xml']!).matchAll(/<t[^>]*>(.*?)<\/t>/gs)].map(([, text]) => text)
   const xml = strFromU8(files[`xl/worksheets/sheet${sheet}.xml`]!)
   expect(xml).not.toContain('<f>')
@@ -104,8 +129,15 @@ test.each(['María Peña', '=1+1', '+1', '@SUM(A1)', '007', '1/2', 'Mar 3', 'TRU
 test('grades are numbers in the workbook, and a lesson without one is empty', async () => {
   const student = finishedStudent('Ana', lessons.slice(0, 1))
   const cells = await exportCells(student, 1)
-  expect(cells).toMatchObject({ C1: 'Promedio', C2: 5, D2: 7.5, E1: '1. Votación', E2: 10 })
-  expect(cells.F2).toBeUndefined()
+  expect(cells).toMatchObject({ C1: 'Promedio actual', C2: 10, D2: 5, E2: 7.5, F1: '1. Votación', F2: 10 })
+  expect(cells.G2).toBeUndefined()
+})
+
+test("the workbook has the class list's identifiers as text, and no generated account", async () => {
+  const listing = { name: 'Ana', idNumber: '0102', email: 'ana@example.edu' }
+  const cells = await exportCells({ ...studentWith('Ana', { results: {} }, newStudentIdentity()), listing }, 1)
+  expect(cells).toMatchObject({ B2: 'ana@example.edu', C1: 'Número de ID', C2: '0102', D1: 'Promedio actual' })
+  expect(JSON.stringify(cells)).not.toContain('web:')
 })
 
 test('the workbook names the pass mark, and says whether each grade passes and how it came about', async () => {

@@ -108,9 +108,9 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     const row = teacher.getByRole('row', { name: longName })
     await row.getByRole('cell', { name: 'nota 8; pistas: 2, respuestas incorrectas: 2, minutos: 26' }).waitFor()
     const failed = row.getByRole('cell', { name: 'no aprobado: meta 3/7 (pistas: 2), pregunta 3/3' }).first()
-    expect(await failed.locator('strong').textContent()).toBe('6✗')
+    expect(await failed.textContent()).toBe('6✗')
     expect(await teacher.locator('.legend').textContent()).toContain('✗ no llega a la nota mínima de 7')
-    expect(await row.getByRole('cell').count()).toBe(lessons.length + 2)
+    expect(await row.getByRole('cell').count()).toBe(lessons.length + 4)
     expect(await measureHiddenWidth(teacher, '.grade-sheet')).toBe(0)
     expect(await barriers(teacher)).toEqual([])
   })
@@ -140,7 +140,7 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   test.each(['Moodle', 'Canvas'])('a button asks for the export to %s', async (platform) => {
     const teacher = panels.get(laptop)!
     await teacher.getByRole('button', { name: `Exportar para ${platform}` }).click()
-    await teacher.locator('.said', { hasText: `class export ${platform.toLowerCase()}` }).waitFor()
+    await teacher.locator('.said', { hasText: `clase exportar ${platform.toLowerCase()}` }).waitFor()
   })
 
   test.each([laptop, ...inWholeRun(phone)])(
@@ -190,11 +190,12 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     const state = teacher.locator('.panel').getByRole('status')
     await state.getByText('Cuenta el primer examen').waitFor()
 
-    await teacher.locator('.panel').getByRole('button', { name: 'Abrir el examen' }).click()
-    await state.getByText('El examen está abierto').waitFor()
-
     await teacher.locator('.panel').getByRole('button', { name: 'Cerrar el examen' }).click()
     await teacher.getByRole('button', { name: 'Confirmar' }).click()
     await state.getByText('El examen está cerrado').waitFor()
+    expect(await teacher.locator('.panel').getByRole('button', { name: 'Cerrar el examen' }).count()).toBe(0)
+
+    await teacher.locator('.panel').getByRole('button', { name: 'Abrir el examen' }).click()
+    await state.getByText('El examen está abierto').waitFor()
   })
 })

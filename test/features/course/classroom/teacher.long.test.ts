@@ -47,6 +47,7 @@ test('a student can neither read grades and chats nor write to all', async () =>
   for (const line of ['class grades', 'class chat luis', 'class say hello', 'class export grades']) {
     expect((await ana.say(line)).message.error?.code, line).toBe('not-a-teacher')
   }
+  expect((await ana.say('class grades')).message.error?.hint).toContain('aprender progreso')
   expect((await ana.get('classroom/grades')).error.code).toBe('not-a-teacher')
   expect((await requestChat('ana', 'web:luis')).status).toBe(403)
 })
@@ -75,7 +76,9 @@ test('an unknown student, a part of two names and an unknown time zone are refus
 test('the grades are shown for the class and for one student', async () => {
   expect((await teacher.say('class grades')).message.table?.rows[0]).toEqual([
     'ana',
-    '0.0✗',
+    '–',
+    '–',
+    '0/12',
     '–',
     expect.stringMatching(/^… – –/),
   ])

@@ -56,7 +56,17 @@ test('a challenge names the pass mark before it is graded, and an open question 
   const result = { seed: 1, hintCount: 0, givenLines: [] }
   expect(challengeCard({ lesson, number: 1, task: lesson.guided, result }, 'es').text).toContain('mínima es 7 de 10')
   expect(explainChallenge(result, 'en')).toBeUndefined()
-  expect(explainChallenge({ ...result, isGoalMet: true }, 'en')).toBe('passed: goal 7/7, question not answered yet')
+  expect(explainChallenge({ ...result, isGoalMet: true }, 'en')).toBe('goal 7/7, question not answered yet')
+})
+
+test('a challenge whose question is open has no grade, and is named as one that is still to do', () => {
+  const challenge = { seed: 1, hintCount: 1, givenLines: [], isGoalMet: true }
+  const progress = { results: { l3: { ...gradedResult(0, 1), challenge } } }
+  const { table, text, fields } = progressCard(progress, makeLessons(3), 'es')
+
+  expect(table!.rows[2]!.slice(2)).toEqual(['-', 'meta 5/7 (pistas: 1), pregunta aún sin responder'])
+  expect(fields![0]).toEqual({ name: 'Promedio actual', value: '–' })
+  expect(text).toContain('Te falta hacer: reto 3.')
 })
 
 describe('a student who has failed a challenge and the exam', () => {
@@ -70,7 +80,7 @@ describe('a student who has failed a challenge and the exam', () => {
     expect(table!.columns).toEqual(['Lesson', 'Guided part', 'Challenge', 'Result'])
     expect(table!.rows[0]!.slice(1)).toEqual(['✅ passed', '6/10', explanation])
     expect(table!.marks!.map((row) => row[2]!.tone)).toEqual(['warning', 'good'])
-    expect(fields![1]).toEqual({ name: 'Exam', value: '0/10', tone: 'warning' })
+    expect(fields![3]).toEqual({ name: 'Exam', value: '0/10', tone: 'warning' })
     expect(text).toMatch(/pass mark is 7 of 10.*Exam: not passed.*`\/pve learn exam result`/s)
   })
 
@@ -86,7 +96,7 @@ describe('a student who has failed a challenge and the exam', () => {
 
   test('has a sign at those grades in the table of the class', () => {
     const rows = [gradeStudent(studentWith('Ana', progress), lessons)]
-    expect(classGradesTable(rows, 'en').rows).toEqual([['Ana', '8.0', '0✗', '6✗ 10']])
+    expect(classGradesTable(rows, 'en').rows).toEqual([['Ana', '8.0', '8.0', '2/2', '0✗', '6✗ 10']])
   })
 })
 
@@ -100,7 +110,7 @@ test.each([
   const progress = { results: Object.fromEntries(lessons.map(({ id }, index) => [id, grade(index)])) }
 
   expect(studentGradesCard(studentWith('Ana', progress), lessons, 'en').fields![0]).toMatchObject({ value, tone })
-  expect(progressCard(progress, lessons).fields![0]).toMatchObject({ value: `${Number(value)}/10`, tone })
+  expect(progressCard(progress, lessons).fields![0]).toMatchObject({ value, tone })
 })
 
 describe('the longest course, with a hint and a given command in every challenge and five wrong reports', () => {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { scenarioOf } from '../../../../src/features/course/exam/scenario.ts'
 import { markExam } from '../../../../src/features/course/grades.ts'
+import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
 import { type Examinee, seatExaminee, textOf } from './examinee.ts'
 
@@ -99,6 +100,16 @@ test('closing hands in the open exams, also one whose cluster has stopped, and t
   expect(await gradeOf(beto)).toBeUndefined()
 })
 
+test('after the closing, no card still says that the next exam counts', async () => {
+  for (const [student, title] of [
+    [ana, 'You have begun the exam that counts'],
+    [beto, 'The exam is closed'],
+  ] as const) {
+    await student.web.card(({ id, message }) => id.startsWith('teacher-') && message.title === title)
+    expect((await student.web.cards()).map(textOf).join()).not.toContain('next exam that you begin counts')
+  }
+})
+
 test('a retake counts while the exam is closed, once, and replaces the grade when it is handed in', async () => {
   expect(await teach('class exam retake')).toContain('needs the name')
   expect(await teach('class exam retake ANA')).toContain('will replace 1.5 of 10')
@@ -119,4 +130,5 @@ test('closing withdraws a retake that has not begun', async () => {
   await teach('class exam close')
 
   expect(await beto.say('learn exam')).toContain('Start a practice exam')
+  await until(async () => !(await beto.web.cards()).map(textOf).join().includes('Another try'), 'the end of the notice')
 })

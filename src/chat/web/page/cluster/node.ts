@@ -92,7 +92,7 @@ function Guest({ guest, isNodeOnline, onShow }: { guest: PanelGuest; isNodeOnlin
   const statusText = strings.guestStates[status] ?? status
   const isStatusUncertain = status === 'unknown' || (!isNodeOnline && status !== 'template')
   // HA keeps the state `started` for the guests of a failed node until it fences the node.
-  const haText = isStatusUncertain && ha === 'started' ? strings.managedByHa : ha && `HA ${ha}`
+  const haText = isStatusUncertain && ha === 'started' ? strings.managedByHa : ha && strings.haState(ha)
   const notes = [isStatusUncertain && statusText, haText].filter(Boolean)
   const button = onShow && { type: 'button', onClick: () => onShow(guest) }
 

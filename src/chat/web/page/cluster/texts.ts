@@ -59,6 +59,7 @@ const en = {
   unknown: 'unknown',
   memory: 'Memory',
   managedByHa: 'managed by HA',
+  haState: (state: string) => `HA ${state}`,
   moreGuests: (n: number) => `${n} more:`,
   listLine: 'vm list',
   standaloneStarters: ['node check', 'cluster create', 'help'],
@@ -68,6 +69,27 @@ const en = {
   viewOnly: 'view only',
   proxmoxLost: 'Proxmox does not answer: the state of the cluster is unknown',
   serverLost: 'Quorum does not answer: this is the last known state',
+}
+
+/** Short translations of the states of Proxmox's HA manager. */
+const spanishHaStates: Record<string, string> = {
+  queued: 'en cola',
+  started: 'en ejecución',
+  starting: 'iniciando',
+  request_start: 'por iniciar',
+  request_start_balance: 'por iniciar',
+  stopping: 'deteniendo',
+  request_stop: 'deteniendo',
+  stopped: 'sin ejecutar',
+  disabled: 'desactivada',
+  migrate: 'migrando',
+  relocate: 'reubicando',
+  fence: 'aislando el nodo',
+  recovery: 'recuperando',
+  freeze: 'congelada',
+  deleting: 'saliendo',
+  ignored: 'ignorada',
+  ignore: 'ignorada',
 }
 
 const es: typeof en = {
@@ -128,6 +150,7 @@ const es: typeof en = {
   unknown: 'desconocido',
   memory: 'Memoria',
   managedByHa: 'con HA',
+  haState: (state) => `HA: ${spanishHaStates[state] ?? state}`,
   moreGuests: (n) => `${n} más:`,
   listLine: 'vm listar',
   standaloneStarters: ['nodo revisar', 'cluster crear', 'ayuda'],

@@ -51,7 +51,7 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
       ({ label, line }) => html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`,
     )}</div>
     <${FormattedText} text=${lesson.explanation} nodes=${lesson.formatted?.explanation} />
-    <footer><button type="button" class="button small" onClick=${() => send('learn reset')}>${strings.reset}</button>${pin}</footer>`
+    <footer><button type="button" class="button small" onClick=${() => send(strings.resetLine)}>${strings.reset}</button>${pin}</footer>`
 }
 
 function Verdict({ lesson }: { lesson: Lesson }): VNode | null {

@@ -36,8 +36,8 @@ export interface Room {
 export function roomsOf({ channel, mayStudy, isTeacher }: Member, language: Language): Room[] {
   const strings = courseStrings[language]
   const rooms: Room[] = []
-  const title = teacherStrings[language].class
-  if (isTeacher) rooms.push({ channel: 'class', title, tab: title, starters: ['class progress', 'help class'] })
+  const { class: title, lines } = teacherStrings[language]
+  if (isTeacher) rooms.push({ channel: 'class', title, tab: title, starters: lines.starters })
   if (mayStudy) rooms.push({ channel, title: strings.myCourse, tab: strings.lesson, starters: [strings.startLine] })
   return rooms
 }

@@ -9,13 +9,11 @@ import { ErrorPart } from '../error-part.ts'
 import { html } from '../html.ts'
 import { MarkedValue } from '../marked-value.ts'
 import { usePage } from '../page-context.ts'
-import type { Gradebook, GradebookEntry, GradedStudent, Roster } from '../wire.ts'
+import type { Gradebook, GradebookEntry, GradebookMean, GradedStudent, Roster } from '../wire.ts'
+import { quote } from './quote.ts'
 import type { ChosenStudent } from './teacher-chat.ts'
 import { useReading } from './teacher-reading.ts'
 import { teacherStrings } from './teacher-texts.ts'
-
-/** How many lesson columns fit on a laptop screen. Further lessons go in another table, so that none are hidden. */
-const lessonsPerTable = 14
 
 /** Appended to a failing grade, so that colour isn't the only indicator. */
 const failedSign = '✗'
@@ -41,52 +39,58 @@ export function ProgressTable({ roster, onChoose }: { roster: Roster; onChoose: 
   <//>`
 }
 
-export function GradebookTables({ speaker, onChoose }: { speaker: Speaker; onChoose: Choose }): VNode | null {
+interface GradebookProps {
+  speaker: Speaker
+  onChoose: Choose
+  send(line: string): void
+}
+
+export function GradebookTable({ speaker, onChoose, send }: GradebookProps): VNode | null {
   const strings = teacherStrings[usePage().language]
   const { value: gradebook, fault } = useReading(() => getAs<Gradebook>(speaker, '/api/classroom/grades'), [speaker])
   if (fault) return html`<${ErrorPart} error=${fault} alert=${true} />`
   if (!gradebook) return null
 
-  const { titles, passMark } = gradebook
+  const { titles, passMark, meanTexts, warning, students } = gradebook
   const signs = [...gradebook.signs, `${failedSign} ${strings.belowPassMark(passMark)}`]
-  // The index of the first lesson in each table: 0, 14, 28 and so on.
-  const firstIndexes = [...titles.keys()].filter((index) => index % lessonsPerTable === 0)
-  return html`<p class="none legend"><strong>${strings.cellLegend}</strong>${signs.map((sign) => html`<span>${sign}</span>`)}</p>
-    ${firstIndexes.map((first) => html`<${GradeTable} gradebook=${gradebook} first=${first} onChoose=${onChoose} />`)}
-    <p class="none">${strings.meanRule}</p>
-    <ol class="none lesson-titles">${titles.map((title) => html`<li>${title}</li>`)}</ol>`
+  // Show only the lessons that somebody has opened, so that the first weeks need few columns.
+  const indexes = [...titles.keys()].filter((index) =>
+    students.some(({ lessons }) => lessons[index]!.stage !== 'not-begun'),
+  )
+
+  function renderRow(student: GradedStudent): VNode {
+    const { soFar, final, gradedCount, requiredCount } = student.means
+    const explain = (): void => send(`${strings.lines.grades} ${quote(student.name)}`)
+    return html`<tr key=${student.identity}>
+      <${NameCell} student=${student} onChoose=${onChoose} />
+      <${MeanCell} mean=${soFar} kind="mean" /><${MeanCell} mean=${final} kind="final" />
+      <td><button type="button" class="student-name" title=${strings.explainGrades(student.name)} onClick=${explain}>${gradedCount}/${requiredCount}</button></td>
+      <${EntryCell} entry=${student.exam} />
+      ${indexes.map((index) => html`<${EntryCell} entry=${student.lessons[index]} />`)}
+    </tr>`
+  }
+
+  const headings = [strings.student, meanTexts.soFar, meanTexts.final, meanTexts.done, strings.exam]
+  return html`${warning && html`<p class="not-passed" role="alert">${warning}</p>`}
+    <${Sheet} label=${strings.gradebook} kind="grade-sheet">
+      <thead><tr>
+        ${headings.map((heading) => html`<th scope="col">${heading}</th>`)}
+        ${indexes.map((index) => html`<th scope="col" title=${titles[index]} aria-label=${titles[index]}>${index + 1}</th>`)}
+      </tr></thead>
+      <tbody>${students.map(renderRow)}</tbody>
+    <//>
+    <p class="none legend">${signs.map((sign) => html`<span>${sign}</span>`)}</p>
+    <p class="none">${meanTexts.meanRule} ${strings.chooseCount}</p>
+    <ol class="none lesson-titles">${indexes.map((index) => html`<li>${titles[index]}</li>`)}</ol>`
 }
 
-/** Renders the grades for the lessons starting at index `first`. The first table also has the mean and the exam. */
-function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; first: number; onChoose: Choose }): VNode {
-  const { language } = usePage()
-  const strings = teacherStrings[language]
-  const hasTotals = first === 0
-  const titles = gradebook.titles.slice(first, first + lessonsPerTable)
-
-  const renderRow = (student: GradedStudent): VNode => html`<tr key=${student.identity}>
-    <${NameCell} student=${student} onChoose=${onChoose} />
-    ${hasTotals && html`<${MeanCell} student=${student} /><${EntryCell} entry=${student.exam} />`}
-    ${student.lessons.slice(first, first + lessonsPerTable).map((entry) => html`<${EntryCell} entry=${entry} />`)}
-  </tr>`
-
-  return html`<${Sheet} label=${strings.gradesOf(first + 1, first + titles.length)} kind="grade-sheet">
-    <thead><tr>
-      <th scope="col">${strings.student}</th>
-      ${hasTotals && html`<th scope="col">${strings.mean}</th><th scope="col">${strings.exam}</th>`}
-      ${titles.map((title, index) => html`<th scope="col" title=${title} aria-label=${title}>${first + index + 1}</th>`)}
-    </tr></thead>
-    <tbody>${gradebook.students.map(renderRow)}</tbody>
-  <//>`
-}
-
-function MeanCell({ student }: { student: GradedStudent }): VNode {
+function MeanCell({ mean: { value, isPassed }, kind }: { mean: GradebookMean; kind: string }): VNode {
   const strings = teacherStrings[usePage().language]
-  const mean = student.mean.toFixed(1)
-  if (student.isMeanPassed) return html`<td class="mean">${mean}</td>`
+  const text = value?.toFixed(1) ?? '–'
+  if (isPassed !== false) return html`<td class=${kind}>${text}</td>`
 
-  const description = `${mean}; ${strings.notPassed}`
-  return html`<td class="mean below" title=${description} aria-label=${description}>${mean}${failedSign}</td>`
+  const description = `${text}; ${strings.notPassed}`
+  return html`<td class="${kind} below" title=${description} aria-label=${description}>${text}${failedSign}</td>`
 }
 
 function EntryCell({ entry }: { entry: GradebookEntry }): VNode {
@@ -99,9 +103,7 @@ function EntryCell({ entry }: { entry: GradebookEntry }): VNode {
     .filter(Boolean)
     .join('; ')
   const isFailed = isPassed === false
-  return html`<td class=${isFailed ? 'below' : undefined} title=${description} aria-label=${description}>
-    <strong>${sign}${isFailed && failedSign}</strong><small>${hintCount}·${wrongAnswerCount}·<wbr />${minutes}</small>
-  </td>`
+  return html`<td class=${isFailed ? 'below' : undefined} title=${description} aria-label=${description}>${sign}${isFailed && failedSign}</td>`
 }
 
 function NameCell({ student, note, onChoose }: { student: ChosenStudent; note?: string; onChoose: Choose }): VNode {

@@ -18,16 +18,14 @@ const en = {
   chooseName: "Choose a name to read that student's chat.",
   student: 'Student',
   notJoined: 'not joined yet',
-  mean: 'Mean',
   exam: 'Exam',
-  gradesOf: (first: number, last: number) => `Grades of lessons ${first} to ${last}`,
   grade: (grade: string) => `grade ${grade}`,
   effort: (hints: number, wrongAnswers: number, minutes: number) =>
     `hints: ${hints}, wrong answers: ${wrongAnswers}, minutes: ${minutes}`,
-  cellLegend: 'Grade out of 10, and below it hints · wrong answers · minutes',
+  explainGrades: (name: string) => `Explain the grades of ${name}`,
+  chooseCount: 'Choose the number of challenges to see the points, hints and minutes behind the grades.',
   notPassed: 'not passed',
   belowPassMark: (passMark: number) => `below the pass mark of ${passMark}`,
-  meanRule: 'The mean is that of the required challenges, without the exam. One that is not done counts as 0.',
   chatOf: (name: string) => `Chat of ${name}`,
   back: 'Back to the class',
   readOnly: 'Read-only',
@@ -38,6 +36,18 @@ const en = {
   news: 'From your teacher',
   close: 'Close',
   personalPins: 'Personal PINs',
+  /** The commands that the panel's buttons send, which appear in the chat. */
+  lines: {
+    starters: ['class progress', 'help class'],
+    grades: 'class grades',
+    export: 'class export',
+    exportGrades: (timeZone: string) => `class export grades tz:${timeZone}`,
+    openExam: 'class exam open',
+    closeExam: 'class exam close',
+    cut: 'class cut',
+    restore: 'class restore',
+    say: 'class say',
+  },
 }
 
 const es: typeof en = {
@@ -58,16 +68,14 @@ const es: typeof en = {
   chooseName: 'Elige un nombre para leer el chat de ese estudiante.',
   student: 'Estudiante',
   notJoined: 'aún no entra',
-  mean: 'Prom.',
   exam: 'Examen',
-  gradesOf: (first, last) => `Notas de las lecciones ${first} a ${last}`,
   grade: (grade) => `nota ${grade}`,
   effort: (hints, wrongAnswers, minutes) =>
     `pistas: ${hints}, respuestas incorrectas: ${wrongAnswers}, minutos: ${minutes}`,
-  cellLegend: 'Nota sobre 10 y, debajo, pistas · respuestas incorrectas · minutos',
+  explainGrades: (name) => `Explicar las notas de ${name}`,
+  chooseCount: 'Elige el número de retos para ver los puntos, las pistas y los minutos de cada nota.',
   notPassed: 'no aprobado',
   belowPassMark: (passMark) => `no llega a la nota mínima de ${passMark}`,
-  meanRule: 'El promedio es el de los retos obligatorios, sin el examen. Un reto sin nota cuenta como 0.',
   chatOf: (name) => `Chat de ${name}`,
   back: 'Volver a la clase',
   readOnly: 'Solo lectura',
@@ -78,6 +86,17 @@ const es: typeof en = {
   news: 'De tu docente',
   close: 'Cerrar',
   personalPins: 'PIN personales',
+  lines: {
+    starters: ['clase progreso', 'ayuda clase'],
+    grades: 'clase notas',
+    export: 'clase exportar',
+    exportGrades: (timeZone) => `clase exportar notas zona-horaria:${timeZone}`,
+    openExam: 'clase examen abrir',
+    closeExam: 'clase examen cerrar',
+    cut: 'clase cortar',
+    restore: 'clase restaurar',
+    say: 'clase decir',
+  },
 }
 
 export const teacherStrings = { en, es }

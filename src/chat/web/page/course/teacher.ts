@@ -13,9 +13,10 @@ import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { TablePart } from '../table-part.ts'
 import type { ApiError, Roster } from '../wire.ts'
+import { quote } from './quote.ts'
 import { type ChosenStudent, StudentChat } from './teacher-chat.ts'
 import { useReading } from './teacher-reading.ts'
-import { GradebookTables, ProgressTable } from './teacher-tables.ts'
+import { GradebookTable, ProgressTable } from './teacher-tables.ts'
 import { teacherStrings } from './teacher-texts.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3']
@@ -23,9 +24,6 @@ const views = ['progress', 'gradebook'] as const
 
 /** The length limit of the `class say` command. */
 const maxMessageLength = 500
-
-/** The command syntax has no escape sequences, so we wrap a message in a kind of quotes that it doesn't contain. */
-const quotePairs = ['""', '«»', '“”', '‘’', '``', "''"]
 
 type Post = (line: string) => Promise<ApiError | undefined>
 
@@ -47,14 +45,15 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
   const faultPart = html`${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
   if (!roster) return faultPart
 
-  const { invitation, table, size, personalPins, examText } = roster
+  const { invitation, table, size, personalPins, exam, examText } = roster
+  const { lines } = strings
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
   const renderButton = (label: string, line: string): VNode =>
     html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`
 
   function renderStudents(): VNode {
     if (table.rows.length === 0) return html`<p class="none">${strings.nobody}</p>`
-    if (view === 'gradebook') return html`<${GradebookTables} speaker=${speaker} onChoose=${setStudent} />`
+    if (view === 'gradebook') return html`<${GradebookTable} speaker=${speaker} onChoose=${setStudent} send=${send} />`
     return html`<p class="none">${strings.chooseName}</p><${ProgressTable} roster=${roster} onChoose=${setStudent} />`
   }
 
@@ -72,18 +71,18 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
     </div>
     ${renderStudents()}
     <div class="actions">
-      ${renderButton(strings.exportGrades, `class export grades tz:${timeZone}`)}${renderButton(strings.exportResults, 'class export')}
-      ${renderButton(strings.exportFor('Moodle'), 'class export moodle')}${renderButton(strings.exportFor('Canvas'), 'class export canvas')}
+      ${renderButton(strings.exportGrades, lines.exportGrades(timeZone))}${renderButton(strings.exportResults, lines.export)}
+      ${renderButton(strings.exportFor('Moodle'), `${lines.export} moodle`)}${renderButton(strings.exportFor('Canvas'), `${lines.export} canvas`)}
     </div>
     <h3>${strings.exam}</h3>
     <p role="status">${examText}</p>
     <div class="actions">
-      ${renderButton(strings.openExam, 'class exam open')}${renderButton(strings.closeExam, 'class exam close')}
+      ${exam === 'closed' ? renderButton(strings.openExam, lines.openExam) : renderButton(strings.closeExam, lines.closeExam)}
     </div>
     <h3>${strings.forAll}</h3>
     <div class="node-switches">${nodes.map(
       (node) =>
-        html`<div class="actions">${renderButton(strings.cut(node), `class cut ${node}`)}${renderButton(strings.restore(node), `class restore ${node}`)}</div>`,
+        html`<div class="actions">${renderButton(strings.cut(node), `${lines.cut} ${node}`)}${renderButton(strings.restore(node), `${lines.restore} ${node}`)}</div>`,
     )}</div>
     ${
       personalPins.length > 0 &&
@@ -102,7 +101,7 @@ function MessageForm({ post }: { post: Post }): VNode {
   async function submit(event: Event): Promise<void> {
     event.preventDefault()
     setSending(true)
-    const failure = await post(`class say ${quote(text.trim())}`)
+    const failure = await post(`${strings.lines.say} ${quote(text.trim())}`)
 
     setSending(false)
     setFault(failure)
@@ -117,10 +116,4 @@ function MessageForm({ post }: { post: Post }): VNode {
       <button class="button" disabled=${isSending || text.trim() === ''}>${strings.sendToAll}</button>
     </form>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
-}
-
-/** Wraps the text in quotes whose closing mark it doesn't contain. If it has them all, replaces its `"` with `”`. */
-function quote(text: string): string {
-  const pair = quotePairs.find((marks) => !text.includes(marks[1]!))
-  return pair ? `${pair[0]}${text}${pair[1]}` : `"${text.replaceAll('"', '”')}"`
 }

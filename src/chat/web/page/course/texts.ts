@@ -14,6 +14,7 @@ const en = {
   start: 'Start the course',
   startLine: 'learn start',
   reset: 'Reset my cluster',
+  resetLine: 'learn reset',
   personalPin: (pin: string) => `Your personal PIN is ${pin}. Write it down: you need it to return another day.`,
 }
 
@@ -31,6 +32,7 @@ const es: typeof en = {
   start: 'Empezar el curso',
   startLine: 'aprender empezar',
   reset: 'Restablecer mi clúster',
+  resetLine: 'aprender reiniciar',
   personalPin: (pin) => `Tu PIN personal es ${pin}. Anótalo: lo necesitas para volver otro día.`,
 }
 

@@ -57,7 +57,7 @@ export function useClusterPanel(
   }, [hasLab, lab.value, real.value])
 
   function renderPanel(): VNode | undefined {
-    if (!parts) return undefined
+    if (!parts || lab.value?.course?.lesson?.usesCluster === false) return undefined
     if (hasLab) return html`<${parts.LabPanel} polled=${lab} speaker=${speaker} address=${labAddress} />`
     if (clusters.length === 0) return undefined
     return html`<${parts.RealPanel} clusters=${clusters} isOutdated=${real.link === 'lost'} />`
