@@ -58,7 +58,7 @@ function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode 
   const route = useRoute(settings.channel)
   const { channel } = route
   const speaker = useMemo<Speaker>(() => ({ user: usesSignIn ? undefined : user, language }), [user, language])
-  const chat = useChannel(channel, settings.read[channel])
+  const chat = useChannel(channel, settings.read[channel], route.thread)
   useEffect(() => {
     if (chat.fault?.code === 'sign-in') onSignedOut(language)
   }, [chat.fault])
@@ -143,14 +143,19 @@ function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode 
 
   const starters = room?.starters ?? panel.starters ?? strings.starters
   const { summary } = panel
+  const resetAt = panel.lab && !panel.lab.course ? new Date(panel.lab.startedAt * 1000).toISOString() : undefined
   // The lab's panel re-renders the app every second, so memoize the message list.
   const messages = useMemo(() => {
     let shown = allThreads
     if (route.thread !== undefined) shown = thread ? [thread] : []
+    // An open thread is loaded as a whole, so only the channel has earlier messages.
+    const from = route.thread === undefined ? chat.from : undefined
+    const isLoading =
+      route.thread !== undefined && chat.from !== undefined && !chat.loadedThreads.includes(route.thread)
     return html`<${MessageList} key=${`${channel}/${route.thread}`} threads=${shown} isThread=${route.thread !== undefined}
-      loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary}
-      sentLineCount=${sentLineCount} />`
-  }, [route, allThreads, chat.link, chat.firstUnread, starters, summary, sentLineCount])
+      loaded=${chat.link === 'live' && !isLoading} from=${from} onEarlier=${chat.loadEarlier} resetAt=${resetAt}
+      firstUnread=${chat.firstUnread} starters=${starters} summary=${summary} sentLineCount=${sentLineCount} />`
+  }, [route, allThreads, chat.link, chat.from, chat.firstUnread, resetAt, starters, summary, sentLineCount])
 
   // In `quorum class` every channel is a room, whose title and panel come with the course.
   if (courseKind === 'class' && !course) return null
@@ -184,11 +189,11 @@ function App({ onSignedOut }: { onSignedOut(language: Language): void }): VNode 
           html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => updateSettings({ cluster: !settings.cluster })}><${Icon} name="nodes" />${strings.cluster}</button>`
         }
       </header>
-      <${OpenIncidents} threads=${allThreads} />
+      <${OpenIncidents} key=${channel} threads=${allThreads} />
       ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${allThreads} post=${postAndShow} />`}
       <main class="chat" aria-label=${strings.chat}>
         ${messages}
-        ${panel.Tour && html`<${panel.Tour} lab=${panel.lab} threads=${allThreads} settings=${settings} change=${updateSettings} />`}
+        ${panel.Tour && html`<${panel.Tour} lab=${panel.lab} threads=${allThreads} chat=${chat} settings=${settings} change=${updateSettings} />`}
         <${ConnectionStatus} chat=${chat} strings=${strings} />
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />
