@@ -25,8 +25,9 @@ import type { StudentRecord } from '../../features/course/classroom/student-file
 import type { Lesson } from '../../features/course/lesson.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
+import { watchWaits } from '../../orders/flow/review-cards.ts'
 import type { Middleware } from '../../orders/middleware.ts'
-import { waitLoop, watchWaitingOrders } from '../../orders/waiting/wait.ts'
+import { waitLoop } from '../../orders/waiting/wait.ts'
 import { KnownNodes } from '../../proxmox/http/known-nodes.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
@@ -114,7 +115,7 @@ export async function startInstallation(options: Options): Promise<StudentInstal
   // Poll the student's waiting commands. When a wait ends, put a timer into the bot's inbox, with no delay.
   runtime.loops.start(
     waitLoop,
-    watchWaitingOrders(services, async (end) => host.services.startTimer?.(end, 0)),
+    watchWaits(services, async (end) => host.services.startTimer?.(end, 0)),
   )
   return {
     services,
