@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ChangePlan, Example } from '../../src/core/command.ts'
+import { maxButtons } from '../../src/core/message.ts'
 import type { OrderedJob } from '../../src/core/order.ts'
 import { listPlanChanges } from '../../src/orders/plan-changes.ts'
 import { planOrder } from '../../src/orders/planning.ts'
@@ -30,6 +31,7 @@ async function requireStableDefaults(job: OrderedJob): Promise<void> {
 async function outcome({ input }: Example, locale: string): Promise<Omit<Example, 'input'>> {
   const before = harness.enqueued.length
   const card = await harness.say(input, 'admin', locale)
+  expect(card.actions?.map(({ label }) => label) ?? []).toSatisfy(({ length }) => length <= maxButtons)
   if (card.error) return { refuses: card.error.code }
   if (card.form) return { asks: true }
   if (card.state === 'waiting') {

@@ -268,10 +268,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
 
   // Add the snooze buttons. Only findings that may be intended can be hidden for good.
   const snooze = writeSnoozeLine(check, summary.active)
-  const buttons = [
-    commandButton(`${snooze} for:7d`, strings.snoozeWeek),
-    commandButton(`${snooze} for:30d`, strings.snoozeMonth),
-  ]
+  const buttons = [commandButton(`${snooze} for:7d`, strings.snoozeWeek)]
   const hideable = summary.active.filter(({ kind }) => kind.mayBeIntended)
   if (hideable.length > 0)
     buttons.push(commandButton(`${writeSnoozeLine(check, hideable)} forever:true`, strings.hideForGood))

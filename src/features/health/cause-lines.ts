@@ -3,11 +3,11 @@
  * with the same error, share one numbered line with at most one button. A cluster can have thousands of findings, so
  * the kinds of finding take turns filling the available space.
  *
- * If no single command fixes a cause, its button opens the message (card) for that check, which has a button for each
+ * If no single command fixes a cause, its button opens the message (card) for that check, which has a fix for each
  * guest or node.
  */
 import { interpolate } from '../../core/language.ts'
-import { type Action, commandButton, type Field } from '../../core/message.ts'
+import { type Action, commandButton, type Field, maxButtons } from '../../core/message.ts'
 import { describeSharedCause, findSharedFix, groupByCause, needsSeparateFixes } from './causes.ts'
 import type { LineContext } from './describe-finding.ts'
 import { groupFindings, type ListedFinding } from './report.ts'
@@ -15,8 +15,8 @@ import { texts } from './texts.ts'
 
 export type CardScope = 'all-checks' | 'one-check'
 
-/** Slack shows ten buttons, and the card for one check needs three of them for snoozing. */
-const maxFixButtons: Record<CardScope, number> = { 'all-checks': 10, 'one-check': 7 }
+/** The card for one check needs two of its buttons for snoozing. The other fixes are shown as commands. */
+const maxFixButtons: Record<CardScope, number> = { 'all-checks': maxButtons, 'one-check': maxButtons - 2 }
 /** The space for findings. Discord allows 4,000 characters per message, and the message has other parts too. */
 const maxCharacters = 2400
 const maxLinesPerKind = 10
@@ -103,7 +103,8 @@ export function showCauses(
     if (isOld || actions.length === maxFixButtons[scope] || actions.some(({ line }) => line === command.line))
       return { name, value: `${text} \`/pve ${command.line}\`` }
 
-    actions.push(commandButton(command.line, `${index + 1}. ${command.label}`))
+    const button = commandButton(command.line, `${index + 1}. ${command.label}`)
+    actions.push(actions.length === 0 ? { ...button, style: 'primary' } : button)
     return { name, value: text }
   })
 

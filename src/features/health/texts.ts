@@ -32,7 +32,6 @@ const en = {
   hiddenForGood: '{check} ({subjects}) for good',
   hideForGood: 'Hide for good',
   snoozeWeek: 'Snooze 7 days',
-  snoozeMonth: 'Snooze 30 days',
   snoozeHint: 'From now on only new findings are posted. To put some aside: `/pve snooze {check} for:30d`',
   coverage: 'The configuration and snapshots were checked now for {nowCount} of {count} guests.',
   coverageEarlier: 'Checked earlier: {count}, the oldest on {time}.',
@@ -91,7 +90,6 @@ export const texts = defineTexts({
     hiddenForGood: '{check} ({subjects}) para siempre',
     hideForGood: 'Ocultar para siempre',
     snoozeWeek: 'Posponer 7 días',
-    snoozeMonth: 'Posponer 30 días',
     snoozeHint:
       'Desde ahora solo se publican los hallazgos nuevos. Para posponer algunos: `/pve snooze {check} for:30d`',
     coverage: 'La configuración y los snapshots se comprobaron ahora en {nowCount} de {count} guests.',

@@ -8,7 +8,7 @@
 import { asDetail, percentOf } from '../../core/cards/marks.ts'
 import { andMore } from '../../core/cards/name-list.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
-import { type Action, commandButton, type Field } from '../../core/message.ts'
+import { type Action, commandButton, type Field, maxButtons } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { formatSize, MiB } from '../../core/values/args.ts'
@@ -144,8 +144,6 @@ export const nodeButton = (name: string, { texts }: UsageContext): Action =>
 
 export const whyButton = (subject: string | number, name: string, { texts }: UsageContext): Action =>
   commandButton(`why ${subject}`, interpolate(texts.buttons.why, { name }))
-
-const maxButtons = 4
 
 /** Removes duplicate buttons and keeps the first `maxButtons`. */
 export const firstButtons = (buttons: readonly Action[]): Action[] =>

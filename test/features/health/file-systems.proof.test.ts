@@ -74,7 +74,6 @@ describe("an agent's answer", () => {
     expect(card.actions!.map(({ line }) => line)).toEqual([
       'vm disk resize 100 scsi1 +25G',
       'snooze filesystems 100/data,100/boot for:7d',
-      'snooze filesystems 100/data,100/boot for:30d',
     ])
   })
 
