@@ -14,7 +14,7 @@ import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
 import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, readUnlockedGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { countNoteLines } from '../../src/cluster/guests/settings/notes.ts'
-import { type PoolMove, planPoolMove } from '../../src/cluster/guests/settings/pool.ts'
+import { type PoolMove, planPoolMove, poolPermissions } from '../../src/cluster/guests/settings/pool.ts'
 import {
   checkSettingFormats,
   planSettingChanges,
@@ -26,7 +26,7 @@ import { readFailoverRisk } from '../../src/cluster/ha/failover/config-risk.ts'
 import { type CommonPlanContext, defineCommand, type Warning } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bestEffort } from '../../src/core/observed.ts'
-import { readPermissions } from '../../src/core/permissions.ts'
+import { narrowWorker, readPermissions } from '../../src/core/permissions.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import { parseSize, writeSize } from '../../src/core/values/size.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
@@ -49,7 +49,7 @@ const containerPages: Pages = { cores: 'Resources', memory: 'Resources', name: '
 export default defineCommand({
   ...guestCommandDefaults,
   // `guest-config` can change any configuration key, but this command only needs the privileges for these settings.
-  workers: [limitToKeys(guestConfig, [...settingKeys, 'pool'])],
+  workers: [limitToKeys(guestConfig, settingKeys), narrowWorker(guestConfig, poolPermissions)],
   permissions: [...guestCommandDefaults.permissions, readPermissions.cluster],
   alsoNeeds: ['admin-for-some-plans'],
   args: z.object({ guest: arg.guest(), ...settingArgs, pool: arg.targetPool().optional() }),

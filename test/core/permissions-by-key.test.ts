@@ -22,7 +22,11 @@ const privilegesByCommand = {
   'vm nic add': network,
   'vm nic remove': network,
   'vm nic set': network,
-  'vm set': ['CPU', 'Cloudinit', 'Disk', 'Memory', 'Network', 'Options'].map((kind) => `VM.Config.${kind}`),
+  'vm set': [
+    ...['CPU', 'Cloudinit', 'Disk', 'Memory', 'Network', 'Options'].map((kind) => `VM.Config.${kind}`),
+    'Pool.Allocate',
+    'VM.Allocate',
+  ],
 }
 
 test.each(Object.entries(privilegesByCommand))('%s needs only the privileges of its keys', (command, privileges) => {

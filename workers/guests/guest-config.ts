@@ -10,7 +10,6 @@
  * match. It does the same for the pool.
  */
 import { type ConfigChange, ConfigPayload, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
-import { permissionsByConfigKey } from '../../src/cluster/guests/config-permissions.ts'
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
@@ -22,7 +21,7 @@ import {
   rebootButtons,
   waitUntilListed,
 } from '../../src/cluster/guests/guest-job.ts'
-import { checkPool, moveToPool } from '../../src/cluster/guests/settings/pool.ts'
+import { checkPool, moveToPool, poolPermissions } from '../../src/cluster/guests/settings/pool.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
 import { defineWorker, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
@@ -40,11 +39,7 @@ type Context = RunContext<ConfigPayload, typeof text.en>
 
 export default defineWorker({
   payload: ConfigPayload,
-  permissions: [
-    ...configPermissions,
-    ...permissionsByConfigKey.pool,
-    { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] },
-  ],
+  permissions: [...configPermissions, ...poolPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
   locks(payload) {
     const name = findRename(payload.changes)?.value
     return name === undefined ? listGuestLocks(payload) : listNamingLocks({ ...payload, name })

@@ -48,12 +48,6 @@ export const permissionsByConfigKey = {
   mp: diskPermissions,
   efidisk: diskPermissions,
   tpmstate: diskPermissions,
-
-  // The pool isn't stored in the guest's configuration, but the same worker changes it.
-  pool: [
-    { path: '/pool/{poolid}', privileges: ['Pool.Allocate'], isForAdmins: true },
-    { path: '/vms/{vmid}', privileges: ['VM.Allocate'], isForAdmins: true },
-  ],
 } satisfies Record<string, readonly Permission[]>
 
 export type ConfigKey = keyof typeof permissionsByConfigKey

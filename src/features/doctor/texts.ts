@@ -193,7 +193,7 @@ const en = {
   commandNoVersion: 'unknown: its privileges depend on the version of Proxmox VE, which could not be read',
   noNodes: 'unknown: Proxmox lists no node',
   rootPass: 'a worker with --root has reported',
-  rootAsked: 'Without one, a new cluster and a join by address ask for the password',
+  rootAsked: 'Without one, a new cluster, a join by address and a removal ask for the password',
   rootUnknown: 'unknown: no worker with --root has reported in the last minutes',
 
   commandGroup: '{first} and {count} more',
@@ -410,7 +410,7 @@ export const strings = defineTexts({
     commandNoVersion: 'desconocido: sus privilegios dependen de la versión de Proxmox VE, que no se pudo leer',
     noNodes: 'desconocido: Proxmox no muestra ningún nodo',
     rootPass: 'un worker con --root ha informado',
-    rootAsked: 'Sin él, un clúster nuevo y una unión por dirección piden la contraseña',
+    rootAsked: 'Sin él, un clúster nuevo, una unión por dirección y quitar un nodo piden la contraseña',
     rootUnknown: 'desconocido: ningún worker con --root ha informado en los últimos minutos',
 
     commandGroup: '{first} y {count} más',

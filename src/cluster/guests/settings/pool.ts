@@ -13,6 +13,7 @@ import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { requireWholeLists } from '../../../core/evidence/hidden-lists.ts'
 import { defineTexts } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
+import type { Permission } from '../../../core/permissions.ts'
 import { shellLine } from '../../../core/shell.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
@@ -23,6 +24,11 @@ import type { GuestId, WithSteps } from '../guest-job.ts'
 /** The guest's old and new pool. An omitted one means that it is in no pool. */
 export const PoolMove = z.object({ from: z.string().optional(), to: z.string().optional() })
 export type PoolMove = z.output<typeof PoolMove>
+
+export const poolPermissions: readonly Permission[] = [
+  { path: '/pool/{poolid}', privileges: ['Pool.Allocate'], isForAdmins: true },
+  { path: '/vms/{vmid}', privileges: ['VM.Allocate'], isForAdmins: true },
+]
 
 export const poolPlanErrors = defineTexts({
   en: {
