@@ -17,7 +17,10 @@ export default defineCommand({
   phrases,
   examples,
   async plan(context) {
-    const { args, channel, caller, translate, services } = context
+    const { channel, caller, translate, services } = context
+    // A note with an unclosed quote is read as a sentence, which leaves the incident's ID at the start of the text.
+    const [, leadingId, rest = ''] = /^(i-[a-f0-9]{3,})\s+(.+)/is.exec(context.args.text) ?? []
+    const args = context.args.incident === undefined && leadingId ? { incident: leadingId, text: rest } : context.args
     const incident = await findIncidentToChange(context, args.incident)
     const renderContext = createRenderContext(services.strings, services.access, caller)
     const title = translate('title', { title: incidentTitle(incident, renderContext) })

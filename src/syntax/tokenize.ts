@@ -72,6 +72,10 @@ function scanTokens(line: string): LocatedToken[] | UserError {
   const offsets = [0]
   for (const character of characters) offsets.push(offsets.at(-1)! + character.length)
 
+  // Three backticks that nothing closes are ordinary characters, as in a note with the start of a pasted log.
+  const fences = [...line.matchAll(/```/g)]
+  const unclosedFenceAt = fences.length % 2 === 1 ? fences.at(-1)!.index : undefined
+
   let i = 0
   while (i < characters.length) {
     // Skip whitespace and invisible formatting characters between tokens.
@@ -86,7 +90,8 @@ function scanTokens(line: string): LocatedToken[] | UserError {
     const quoted = closingQuotes[characters[i]!] !== undefined
 
     while (i < characters.length && !/\s/u.test(characters[i]!)) {
-      const mayOpenQuote = text === '' || /[:=]$/.test(text)
+      const isUnclosedFence = offsets[i] === unclosedFenceAt
+      const mayOpenQuote = (text === '' || /[:=]$/.test(text)) && !isUnclosedFence
       const closers = mayOpenQuote ? closingQuotes[characters[i]!] : undefined
       endsQuoted = closers !== undefined
       if (closers === undefined) {
