@@ -60,11 +60,16 @@ export function escapeText(text: string): string {
 /** Turns `/pve vm start` into `/vm start`, as it is typed in Discord. Leaves `/pve line:…` unchanged. */
 export const withoutPve = (text: string): string => text.replace(/(^|[\s`«“"(])\/pve (?!line:)(?=[a-z])/g, '$1/')
 
+/** A time that is this close to the present needs no date. Discord shows the date when the reader points at it. */
+const nearSeconds = 12 * 3600
+
+const isNear = (seconds: number): boolean => Math.abs(Date.now() / 1000 - seconds) < nearSeconds
+
 /** Discord's timestamp markup, shown in the reader's time zone. No single style has both the date and seconds. */
 const timeMarks: Record<TimestampStyle, (seconds: number) => string> = {
   time: (seconds) => `<t:${seconds}:t>`,
-  minute: (seconds) => `<t:${seconds}:f>`,
-  second: (seconds) => `<t:${seconds}:d> <t:${seconds}:T>`,
+  minute: (seconds) => `<t:${seconds}:${isNear(seconds) ? 't' : 'f'}>`,
+  second: (seconds) => (isNear(seconds) ? `<t:${seconds}:T>` : `<t:${seconds}:d> <t:${seconds}:T>`),
 }
 
 /** Escapes text and truncates it to `limit` characters, counting the backslashes and timestamp markup. */
