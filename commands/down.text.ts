@@ -42,7 +42,7 @@ export const text = defineTexts({
       requested: 'Stopped on request',
       incidents: 'Open incidents',
       guest: '{guest} on {node}',
-      why: 'What to do: {name}',
+      why: 'Diagnose {name}',
     },
   },
   es: {
@@ -83,7 +83,7 @@ export const text = defineTexts({
       requested: 'Detenidos a pedido',
       incidents: 'Incidentes abiertos',
       guest: '{guest} en {node}',
-      why: 'Qué hacer: {name}',
+      why: 'Diagnosticar {name}',
     },
   },
 })

@@ -13,21 +13,24 @@ import { z } from 'zod'
 import { describeOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
+import { toStepButtons } from '../src/cluster/ha/prediction/dead-node-step.ts'
 import { listSpareFields } from '../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
-import { shortenList } from '../src/core/cards/name-list.ts'
+import { joinFirstNames, shortenList } from '../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Translate } from '../src/core/language.ts'
-import { type Action, commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
+import { type Action, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import type { OwnJob } from '../src/core/work/own-work.ts'
 import { type DownFacts, readDownFacts } from '../src/features/health/down-facts.ts'
 import type { ObservedGuest } from '../src/features/incidents/affected.ts'
+import { getGuestName } from '../src/features/incidents/cards/guest-sentences.ts'
 import {
   affectedTitle,
   createRenderContext,
   type RenderContext,
 } from '../src/features/incidents/cards/incident-lines.ts'
+import { describeSituation } from '../src/features/incidents/cards/incident-situation.ts'
 import { titleWithAck } from '../src/features/incidents/cards/incident-title.ts'
 import { describeNamedCauses } from '../src/features/incidents/faults/fault-card.ts'
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
@@ -35,9 +38,9 @@ import type { Incident } from '../src/features/incidents/incidents.ts'
 import { describeJob, listNodeActFields } from '../src/features/incidents/own-acts.ts'
 import { examples, phrases, text } from './down.text.ts'
 
-const maxGuests = 20
+const maxLines = 5
+const maxNames = 12
 const maxIncidents = 5
-const maxButtons = 4
 
 interface ReplyContext extends RenderContext {
   translate: Translate<typeof text.en.strings>
@@ -123,7 +126,8 @@ function buildFields(facts: DownFacts, context: ReplyContext): Field[] {
     ...optionalField(strings.labels.storage, outage && describeOutage(outage)),
     ...optionalField(translate('cause'), describeNamedCauses(facts.faults, context)),
     ...tonedField(translate('unknown'), listGuests(unreachedGuests, context), 'unknown'),
-    ...optionalField(strings.ha.outlook.labels.next, facts.haForecast),
+    ...optionalField(strings.ha.outlook.labels.next, facts.forecast),
+    ...facts.deadNodeAdvice.fields,
     ...tonedField(strings.guests.removedNode.label, onRemovedNodes?.value ?? '', 'warning'),
     ...tonedField(translate('late'), listGuests(lateGuests, context), 'unknown'),
     ...tonedField(translate('unfamiliar'), listWithStatus(groups.unfamiliar, context), 'unknown'),
@@ -143,15 +147,22 @@ function buildFields(facts: DownFacts, context: ReplyContext): Field[] {
   ]
 }
 
-function buildButtons({ offlineNodes, downGuests, groups }: DownFacts, { translate }: ReplyContext): Action[] {
-  const nodeButtons = offlineNodes.map((name) => commandButton(`why ${name}`, translate('why', { name })))
-  const guestButtons = [...downGuests, ...groups.agentSilent].map(({ guest, name }) =>
-    commandButton(`why ${vmidOfSid(guest)}`, translate('why', { name })),
-  )
-  const resumeButtons = groups.paused.map(({ guest, name }) =>
-    commandButton(`vm resume ${vmidOfSid(guest)}`, translate('resume', { name })),
-  )
-  return [...nodeButtons, ...guestButtons, ...resumeButtons].slice(0, maxButtons)
+function buildButtons(facts: DownFacts, context: ReplyContext): Action[] {
+  const { translate } = context
+  const { offlineNodes, downGuests, groups, deadNodeAdvice } = facts
+  // Offer the same button as the incidents that have left guests stopped.
+  const incidentSteps = facts.incidents.flatMap((incident) => describeSituation(incident, context).commands)
+  const startSteps = incidentSteps.filter(({ line }) => /^(?:vm|ct) start /.test(line))
+  const nodeSteps = offlineNodes.map((name) => ({ line: `why ${name}`, label: translate('why', { name }) }))
+  const guestSteps = [...downGuests, ...groups.agentSilent].map(({ guest, name }) => ({
+    line: `why ${vmidOfSid(guest)}`,
+    label: translate('why', { name }),
+  }))
+  const resumeSteps = groups.paused.map(({ guest, name }) => ({
+    line: `vm resume ${vmidOfSid(guest)}`,
+    label: translate('resume', { name }),
+  }))
+  return toStepButtons([...deadNodeAdvice.steps, ...startSteps, ...nodeSteps, ...guestSteps, ...resumeSteps])
 }
 
 /** Returns a field with a tone such as `bad` or `warning`, or no field if `value` is empty. */
@@ -161,10 +172,18 @@ const formatGuest = (guest: ObservedGuest, { translate }: ReplyContext): string 
   translate('guest', { guest: affectedTitle(guest), node: guest.node })
 
 const joinGuestLines = (lines: readonly string[], { language }: ReplyContext): string =>
-  shortenList(lines, language, maxGuests).join('\n')
+  shortenList(lines, language, maxLines).join('\n')
 
+/** Lists a few guests on a line each. Many guests share one line for each node, so that the card fits a phone. */
 function listGuests(guests: readonly ObservedGuest[], context: ReplyContext): string {
-  const lines = guests.map((guest) => formatGuest(guest, context))
+  if (guests.length <= maxLines) return guests.map((guest) => formatGuest(guest, context)).join('\n')
+
+  const guestsByNode = Map.groupBy(guests, ({ node }) => node)
+  const namesPerNode = Math.ceil(maxNames / guestsByNode.size)
+  const lines = [...guestsByNode].map(([node, nodeGuests]) => {
+    const names = joinFirstNames(nodeGuests.map(getGuestName), context.language, namesPerNode)
+    return context.translate('guest', { guest: names, node })
+  })
   return joinGuestLines(lines, context)
 }
 

@@ -17,13 +17,14 @@ import { describeBoot } from '../src/cluster/nodes/boot.ts'
 import { withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { isUp } from '../src/core/evidence/node-liveness.ts'
+import { isUp, listAbsentNodes } from '../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../src/core/language.ts'
 import type { Field, Message } from '../src/core/message.ts'
 import { mapObserved } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
+import { readDeadNodeAdvice } from '../src/features/health/dead-nodes.ts'
 import { readStatusFacts, type StatusFacts } from '../src/features/health/status-facts.ts'
 import { focusOnFailure } from '../src/features/health/status-failure.ts'
 import {
@@ -73,8 +74,11 @@ export default defineCommand({
     if (caller.pools || isShuttingDown(facts.shutdown, facts.powerJobs)) return answer(card)
 
     const { nodes, spares, boots, cutOffNodes, guests, shownIncidents } = facts
+    const downNodes = withoutSpares(nodes, spares).filter((node) => !isUp(node) && !boots.has(node.name))
+    const absentNodes = { names: listAbsentNodes(downNodes), cutOffNodes, jobsByNode: facts.explainingJobs.byNode }
     const situation = {
-      downNodes: withoutSpares(nodes, spares).filter((node) => !isUp(node) && !boots.has(node.name)),
+      downNodes,
+      deadNodeAdvice: await readDeadNodeAdvice(context, absentNodes),
       cutOffNodes,
       guests,
       incidents: shownIncidents.isKnown ? shownIncidents.value : [],

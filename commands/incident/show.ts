@@ -1,6 +1,6 @@
 /**
- * The `incident show` command, which shows an incident with its timeline. Unlike the original alert message, this one
- * has no buttons and isn't updated later.
+ * The `incident show` command, which shows an incident with its timeline and its buttons. Unlike the original alert
+ * message, this one isn't updated later.
  */
 import { z } from 'zod'
 import { timeCells } from '../../src/core/cards/marks.ts'
@@ -8,9 +8,11 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { listCommandButtons } from '../../src/features/incidents/cards/incident-buttons.ts'
 import { wholeIncidentCard } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, entryText } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
+import { nameClusterInTitle } from '../../src/orders/name-cluster.ts'
 import { examples, phrases, text } from './show.text.ts'
 
 export default defineCommand({
@@ -26,7 +28,7 @@ export default defineCommand({
     const { args, caller, services } = context
     const incident = await findIncident(context, args.incident)
     const renderContext = createRenderContext(services.strings, services.access, caller)
-    const { actions: _, event: __, ...card } = wholeIncidentCard(incident, renderContext)
+    const { event: _event, ...card } = wholeIncidentCard(incident, renderContext)
 
     const { time, event, omitted } = renderContext.strings.incidents.timeline
     const timesMs = incident.timeline.map(({ at }) => Date.parse(at))
@@ -35,6 +37,12 @@ export default defineCommand({
     // `left` is the number of entries that were dropped from a very long timeline.
     if (incident.left) rows.push(['', interpolate(omitted, { count: incident.left })])
 
-    return answer({ ...card, table: tableOf([time, event], rows) })
+    const { clusterNames } = services
+    return answer({
+      ...card,
+      title: nameClusterInTitle(card.title, incident.cluster, clusterNames),
+      table: tableOf([time, event], rows),
+      actions: listCommandButtons(incident, renderContext, clusterNames),
+    })
   },
 })

@@ -11,15 +11,12 @@ export const text = defineTexts({
     strings: {
       title: 'Node {node}: {state}',
       withGuests: '{title}, {running} of {count} guests running',
-      silent:
-        'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
+      silent: 'The cluster cannot reach it, so the state of its guests is unknown.',
       booting: 'booting',
       quorum: 'Quorum',
       version: 'Version',
       maintenance: 'It is in the maintenance mode of HA.',
       unprotected: 'HA cannot look after {count} guests on it now. See: ha status',
-      wake: 'Power on {node}',
-      recover: 'If it stays down',
     },
   },
   es: {
@@ -30,15 +27,12 @@ export const text = defineTexts({
     strings: {
       title: 'Nodo {node}: {state}',
       withGuests: '{title}, {running} de {count} guests en ejecución',
-      silent:
-        'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
+      silent: 'El clúster no llega a él, así que el estado de sus guests es desconocido.',
       booting: 'arrancando',
       quorum: 'Quórum',
       version: 'Versión',
       maintenance: 'Está en el modo de mantenimiento de HA.',
       unprotected: 'Ahora HA no puede atender a {count} guests de este nodo. Mira: ha status',
-      wake: 'Encender {node}',
-      recover: 'Si no vuelve',
     },
   },
 })

@@ -11,6 +11,7 @@ import { guestStateCell } from '../../src/cluster/guests/describe-guest.ts'
 import { describeUnread } from '../../src/cluster/guests/prediction.ts'
 import { isTroubled, withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
+import { toStepButtons } from '../../src/cluster/ha/prediction/dead-node-step.ts'
 import { describeQuorum } from '../../src/cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
@@ -20,20 +21,23 @@ import { describeBoot } from '../../src/cluster/nodes/boot.ts'
 import { readBootingNodes, withoutAwaitedLrms } from '../../src/cluster/nodes/booting-nodes.ts'
 import { describeNodeState, spareNodeCard } from '../../src/cluster/nodes/describe-node.ts'
 import { asDetail, cellToField, percentOf, usageCell } from '../../src/core/cards/marks.ts'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, judgeHa } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, hasStatistics, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
-import { createTranslate, interpolate, type Translate } from '../../src/core/language.ts'
-import { commandButton, type Field } from '../../src/core/message.ts'
+import { createTranslate, interpolate } from '../../src/core/language.ts'
+import { type Field, optionalField } from '../../src/core/message.ts'
 import { mapObserved, type Observed, observe, unobserved } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
+import { readDeadNodeAdvice } from '../../src/features/health/dead-nodes.ts'
+import { listNodeActFields, readOwnActs } from '../../src/features/incidents/own-acts.ts'
 import type { Guest, HaEntry, Node, StorageOnNode } from '../../src/proxmox/port.ts'
 import list from './list.ts'
 import { examples, phrases, text } from './status.text.ts'
@@ -92,28 +96,36 @@ export default defineCommand({
       const { reason } = hostStatus
       // After a timeout, an error response or a missing privilege, the node may well be running, so report that reason.
       const mayBeUp = reason.isTimeout || reason.kind === 'error' || reason.kind === 'privilege'
-      const needsPerson = isOffline && (await services.powerDevices.listUnwakeableNodes(cluster, [node])).includes(node)
-      const isCutOff = isOffline && (await proxmox.cutOffNodes([node], { signal })).includes(node)
-      const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson, isCutOff }, translate, strings)
+      const absentNodes = isOffline ? [node] : []
+      const [cutOffNodes, jobs] = await Promise.all([
+        proxmox.cutOffNodes(absentNodes, { signal }),
+        readOwnActs(context, { offlineNodes: absentNodes, sids: [], incidents: [] }),
+      ])
+      const isCutOff = cutOffNodes.includes(node)
+      const advice = await readDeadNodeAdvice(context, { names: absentNodes, cutOffNodes, jobsByNode: jobs.byNode })
+      // A spare node is deliberately switched off, so don't report it as a failure, and only offer to power it on.
+      if (spares.includes(node)) {
+        const wakeSteps = advice.steps.filter(({ line }) => line.startsWith('node wake '))
+        return answer({ ...spareNodeCard(node, strings), fields: quorumFields, actions: toStepButtons(wakeSteps) })
+      }
 
-      const card: Answer = {
+      const silence = isCutOff ? interpolate(strings.ha.outlook.cutOff, { node }) : translate('silent')
+      // The state of each guest is unknown, so a table would only repeat that.
+      const guestNames = guests.map(({ name, vmid }) => name || String(vmid))
+      return answer({
         title: isCutOff
           ? translate('title', { node, state: strings.hosts.cutOffState })
           : formatTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text: bootText ?? (mayBeUp ? describeUnread(reason, strings) : text),
-        fields: quorumFields,
-        actions: isOffline ? buttons : [],
-      }
-      // A spare node is deliberately switched off, so don't report it as a failure.
-      if (spares.includes(node))
-        return answer({
-          ...spareNodeCard(node, strings),
-          fields: quorumFields,
-          // Only offer the first button, "Power on".
-          actions: needsPerson ? [] : buttons.slice(0, 1),
-        })
-      return answer(addGuestTable(card, guests, strings))
+        text: bootText ?? (mayBeUp ? describeUnread(reason, strings) : silence),
+        fields: [
+          ...optionalField(strings.labels.guests, joinFirstNames(guestNames, caller.language)),
+          ...quorumFields,
+          ...listNodeActFields(jobs, caller.language),
+          ...advice.fields,
+        ],
+        actions: toStepButtons(advice.steps),
+      })
     }
 
     // The node responded. Collect the warnings and build the full message.
@@ -176,30 +188,6 @@ function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly N
     guests: new Map([...guests].filter(([sid]) => sids.has(sid))),
     clockOffsets: new Map([...clockOffsets].filter(([name]) => name === node)),
   }
-}
-
-/**
- * Returns the advice and buttons for a node that we can't reach.
- * @param needsPerson set if Quorum has no known way to power the node on
- */
-function adviseOnUnreachableNode(
-  { node, needsPerson, isCutOff }: { node: string; needsPerson: boolean; isCutOff: boolean },
-  translate: Translate<typeof text.en.strings>,
-  strings: Strings,
-) {
-  const { cutOff, reconnect } = strings.ha.outlook
-  if (isCutOff) return { text: `${interpolate(cutOff, { node })} ${interpolate(reconnect, { node })}`, buttons: [] }
-
-  const recoverButton = commandButton(`node recover ${node}`, translate('recover'))
-  if (needsPerson) {
-    return {
-      text: `${translate('silent')} ${interpolate(strings.ha.outlook.powerOnByHand, { node })}`,
-      buttons: [recoverButton],
-    }
-  }
-
-  const wakeButton = commandButton(`node wake ${node}`, translate('wake', { node }))
-  return { text: translate('silent'), buttons: [wakeButton, recoverButton] }
 }
 
 function addGuestTable(card: Answer, guests: readonly Guest[], strings: Strings): Answer {

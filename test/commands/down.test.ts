@@ -23,6 +23,7 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
     fields: [
       { name: 'Nodes that are on, but cut off from the cluster', value: 'pve2' },
       { name: 'Still running on a node that is cut off', value: 'VM 101 (mail) on pve2' },
+      { name: 'What to do', value: 'Check the cluster network of pve2 (cable, switch) and its service corosync.' },
       spare,
     ],
   })

@@ -28,12 +28,12 @@ describe('a session', () => {
     const kept = await harness.say('ha prefer grupoHA pve1:3 pve2:2 pve3:1')
     expect(kept).toMatchObject({
       state: 'ok',
-      title: 'Node affinity rule grupoHA saved as a draft: pve1:3 pve2:2 pve3:1',
+      title: 'HA group grupoHA saved: pve1:3 pve2:2 pve3:1',
     })
-    expect(kept.text).toContain('ha add GUEST prefer:grupoHA')
+    expect(kept.text).toContain('ha add GUEST group:grupoHA')
     expect(ha().rules.size).toBe(0)
     expect((await harness.say('ha rules')).table?.rows).toEqual([
-      ['grupoHA', 'prefers pve1:3 pve2:2 pve3:1', expect.stringContaining('draft without guests')],
+      ['grupoHA', 'pve1:3 pve2:2 pve3:1', 'no', 'yes', 'none'],
     ])
 
     const added = await done(harness, 'ha add 100 prefer:grupoHA restart:1 relocate:1')
@@ -197,11 +197,12 @@ describe('a session', () => {
     )
     expect(fieldOf(db, 'What to do')).toMatch(/^Check pve\d: if it is off, power it on; if it is on, check its network/)
     const cache = await harness.say('why cache')
-    expect(fieldOf(cache, 'What to do')).toBe(`${fieldOf(db, 'What to do')}\n\`/pve node recover ${node.name}\``)
+    expect(fieldOf(cache, 'What to do')).toBe(fieldOf(db, 'What to do'))
+    expect(cache.actions?.at(-1)?.line).toBe(`node recover ${node.name}`)
     const both = await harness.say(`why ${node.name}`)
     expect(both).toMatchObject({
       state: 'failed',
-      text: 'db and cache are down or unreachable: their state is unknown.',
+      text: expect.stringContaining('\ndb and cache are down or unreachable: their state is unknown.'),
     })
     expect(fieldOf(both, 'What happens next')).toContain(fieldOf(db, 'What happens next'))
     expect(fieldOf(both, 'What happens next')).toContain(fieldOf(cache, 'What happens next'))

@@ -130,6 +130,7 @@ test('cancelling the question leaves the incident open', async () => {
   const question = [...harness.outbox.cards.values()].find(({ message }) => message === reply)!
   await harness.click(question.key, 'cancel')
   expect(await stateOf('i-cancel')).toBe('open')
+  expect(await press('i-cancel', 'resolve')).toMatchObject({ state: 'waiting' })
 })
 
 test.each([
@@ -154,4 +155,27 @@ test('`incident resolve` on a failure that goes on asks first, and records who a
   const { resolved, timeline } = (await harness.incidents.get('i-typed1'))!
   expect([resolved?.by, timeline.at(-1)?.act?.text]).toEqual(['web:operator', 'it was scrapped'])
   expect((await harness.say('incident ack i-typed1')).error?.code).toBe('already-resolved')
+})
+
+test.each([
+  ['see ```log', 'see ```log'],
+  ['```log', '```log'],
+  ["'tis the switch", "'tis the switch"],
+])('the note %s with an unclosed quote goes to the incident that it names', async (typed, stored) => {
+  for (const id of ['i-aaa111', 'i-bbb222']) harness.incidents.begin(id, { kind: 'node.lost', node: 'pve1' })
+  const reply = await harness.say(`incident note i-bbb222 ${typed}`)
+  if (reply.kind === 'offer') await harness.click(reply.key, reply.actions![0]!.id)
+  expect((await harness.incidents.get('i-bbb222'))!.timeline.at(-1)!.act?.text).toBe(stored)
+})
+
+test('the buttons of `incident show` work, and follow who has the incident', async () => {
+  harness.incidents.begin('i-shown1', { kind: 'ha.disarmed' })
+  const listLabels = async (who: string) =>
+    (await harness.say('incident show i-shown1', who)).actions?.map(({ label }) => label)
+  const shown = await harness.say('incident show i-shown1')
+  await harness.click(shown.key, shown.actions![0]!.id)
+
+  expect(await stateOf('i-shown1')).toBe('acknowledged')
+  expect(await listLabels('operator')).toEqual(['Note', 'Resolve', 'Hand over'])
+  expect(await listLabels('admin')).toEqual(['Note', 'Resolve', 'Take over'])
 })

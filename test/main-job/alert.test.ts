@@ -5,7 +5,6 @@
  * The tests are the steps of one story and must run in order. The cluster's clock only moves when a step advances it.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Message } from '../../src/core/message.ts'
 import { readLastPoll, readStoredState } from '../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../src/features/watch/state.ts'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
@@ -55,7 +54,6 @@ const waitForCard = (title: RegExp, channel = 'ops') =>
   chat.card((card) => card.incidentState !== undefined && title.test(card.title), `the card ${title}`, channel)
 const waitForReply = (title: RegExp) =>
   chat.card((reply, { threadId }) => threadId !== undefined && title.test(reply.title), `the reply ${title}`, 'ops')
-const readField = ({ fields }: Message, name: string) => fields?.find((field) => field.name === name)?.value
 
 beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 0, grant: 'administrator' })
@@ -152,7 +150,7 @@ test('it ends when the node is back and its guests run, and has had one card thr
   const { id, message } = await waitForCard(/^Resolved: node pve3 was offline for \d+ min/)
   expect(message).toMatchObject({ state: 'ok', incidentState: 'resolved' })
   expect(message.text).toMatch(/ are running\. Downtime: db .*, web .*\. Acknowledged after 2\d s by operator\.$/)
-  expect(readField(message, 'Status')).toMatch(/^resolved automatically/)
+  await waitForReply(/^Resolved automatically$/)
   await waitForReply(/^VM 100 \(web\) failed back to pve3$/)
 
   const cards = (await chat.messages('ops')).filter((listed) => listed.message.incidentState !== undefined)

@@ -23,6 +23,7 @@ import {
 } from '../../src/cluster/ceph/noout.ts'
 import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
+import { describePowerButton } from '../../src/cluster/ha/prediction/dead-node-step.ts'
 import {
   describePresence,
   hasBootedSince,
@@ -40,7 +41,6 @@ import { cleanUpAfterStop, listReplicaLeftovers } from '../../src/cluster/nodes/
 import { Unavailable, UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { isAlive } from '../../src/core/evidence/node-liveness.ts'
-import { interpolate } from '../../src/core/language.ts'
 import { describeReason } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Verified } from '../../src/core/step-runner.ts'
@@ -295,9 +295,7 @@ async function finishShutdown(
   const offlineTextKey = seenBy === undefined ? 'offAlone' : 'left'
   const now = translate(power === 'powered-off' ? 'off' : offlineTextKey)
   const needsPerson = (await context.powerDevices.listUnwakeableNodes(job.cluster, [node])).includes(node)
-  const powerOnHint = needsPerson
-    ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
-    : translate('wake', { node })
+  const powerOnHint = needsPerson ? describePowerButton(node, job.language) : translate('wake', { node })
   return step.finish(power, { values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings })
 }
 

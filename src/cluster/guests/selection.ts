@@ -31,12 +31,15 @@ import {
 } from './guest-command.ts'
 import { GuestId, toGuestId } from './guest-job.ts'
 
+/** The longest list of VMIDs. It leaves room for the rest of a command line, and holds 600 VMIDs of five digits. */
+export const maxVmidsLength = 3800
+
 export const selectionArgs = {
   guest: arg.guest().optional(),
   tag: arg.tag().optional(),
   node: arg.node().optional(),
   pool: arg.pool().optional(),
-  vmids: arg.text().optional(),
+  vmids: arg.text({ longest: maxVmidsLength }).optional(),
   parallel: arg.integer({ min: 1, max: 50 }).optional(),
 }
 export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>

@@ -26,3 +26,20 @@ export function joinInSentence(names: readonly string[], language: Language, max
   if (names.length > maxCount) return joinFirstNames(names, language, maxCount)
   return new Intl.ListFormat(language).format(names)
 }
+
+/** How many characters of names take about one line on a phone. */
+const maxLineLength = 45
+const fewNames = 3
+
+/**
+ * Like `joinInSentence`, for a card that has several such sentences and must fit a phone. If the names take more than a
+ * line, it only keeps the first few.
+ */
+export function joinFewNames(names: readonly string[], language: Language): string {
+  const fits = (count: number): boolean => names.slice(0, count).join(', ').length <= maxLineLength
+  if (names.length <= maxNamesInSentence && fits(names.length)) return joinInSentence(names, language)
+
+  let count = fewNames
+  while (count > 1 && !fits(count)) count -= 1
+  return joinInSentence(names, language, count)
+}

@@ -90,7 +90,8 @@ export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests):
  * Matches the button commands on the `impact` and `status` cards, such as `node list`. They don't refer to a guest, so
  * those cards don't have to wait for the cluster's time.
  */
-const guestlessCommandPattern = /^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/
+const guestlessCommandPattern =
+  /^(?:drill plan \S+ kind:\w+|capacity|node list|node (?:wake|recover) \S+|incident (?:ack|show) \S+)$/
 
 /**
  * Fetches the cluster's current time, to be stored as a card's `seenAtSeconds`. Returns `undefined` if no button can

@@ -8,11 +8,12 @@ import { readHa } from '../../cluster/guests/ha-state.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'
 import { isOnRemovedNode, summarizeRemovedNodes } from '../../cluster/guests/removed-nodes.ts'
 import type { HaFault } from '../../cluster/ha/describe-protection.ts'
-import { groupByForecast, isManagedState } from '../../cluster/ha/prediction/forecast.ts'
+import { groupByForecast, isManagedState, type OutlookGuest } from '../../cluster/ha/prediction/forecast.ts'
 import { describeGroup, nameOutlookGuests, type OutlookContext } from '../../cluster/ha/prediction/outlook.ts'
 import { readSpareNodes, withoutSpares } from '../../cluster/hosts/spare-nodes.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
 import type { SignalledCondition } from '../../core/evidence/guest-condition.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Observed, observe } from '../../core/observed.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
@@ -27,6 +28,7 @@ import { isUnderWay, readOwnActs } from '../incidents/own-acts.ts'
 import { type NodesAndGuests, readCluster } from '../incidents/read-cluster.ts'
 import { warnOfLeftIgnored } from '../power/left-ignored.ts'
 import { leavesGuestOff } from '../power/planned-outage.ts'
+import { type DeadNodeAdvice, readDeadNodeAdvice } from './dead-nodes.ts'
 
 interface Sources {
   reading: NodesAndGuests
@@ -61,8 +63,9 @@ export interface DownFacts extends NodeGroups, Pick<Sources, 'outage' | 'tasks' 
   faults: FaultProblem[]
   /** The Quorum jobs that explain why a node or guest is off. */
   explainingJobs: Awaited<ReturnType<typeof readOwnActs>>
-  /** What HA will do with the guests of the failed nodes. Empty if there is nothing to predict. */
-  haForecast: string
+  /** What will happen to the guests of the failed nodes. Empty if there is nothing to predict. */
+  forecast: string
+  deadNodeAdvice: DeadNodeAdvice
   /** A warning, if `cluster shutdown` has left guests that HA still ignores. */
   leftIgnored: HaFault | undefined
   /** The guests of nodes that were removed or renamed. They are in none of the `groups`. */
@@ -85,8 +88,12 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
     tasks: tasks.isKnown ? tasks.value : [],
   })
   const correctedGuests = await withRequestedStates(guests, explainingJobs.bySid, proxmox, signal)
-  const haForecast = isQuorate ? await readHaForecast(context, guests, openIncidents, outlookContext) : ''
+  const forecast = isQuorate ? await readForecast(context, guests, openIncidents, outlookContext) : ''
   const failedStarts = tasks.isKnown ? await readFailedStarts(context, correctedGuests, tasks.value) : []
+  // A node that doesn't respond, but that the cluster still lists, isn't known to be dead.
+  const deadNodes = listAbsentNodes(resources.nodes).filter((name) => nodeGroups.offlineNodes.includes(name))
+  const absentNodes = { names: deadNodes, cutOffNodes: nodeGroups.cutOffNodes, jobsByNode: explainingJobs.byNode }
+  const deadNodeAdvice = await readDeadNodeAdvice(context, absentNodes)
   const shutdown = await services.power.readShutdown(cluster)
 
   // Sort the guests into groups. Only four of them count as down: a paused or deliberately stopped guest doesn't.
@@ -108,7 +115,8 @@ export async function readDownFacts(context: CommonPlanContext, outlookContext: 
     downGuests,
     faults: downGuests.flatMap(({ guest }) => faultBySid.get(guest) ?? []),
     explainingJobs,
-    haForecast,
+    forecast,
+    deadNodeAdvice,
     leftIgnored: warnOfLeftIgnored(shutdown, haResources, caller.language)[0],
     onRemovedNodes: summarizeRemovedNodes(resources, context.strings),
   }
@@ -144,18 +152,16 @@ function groupNodes(
 }
 
 /**
- * Describes what HA will do with the guests of the failed nodes, using the same wording as incident messages. Returns
- * an empty string if no HA-managed guest is affected.
+ * Describes what will happen to the guests of the failed nodes, using the same wording as incident messages. Returns an
+ * empty string if no guest is affected.
  */
-async function readHaForecast(
+async function readForecast(
   { proxmox, signal }: { proxmox: Proxmox; signal: AbortSignal },
   guests: readonly ObservedGuest[],
   incidents: readonly Incident[],
   context: OutlookContext,
 ): Promise<string> {
-  const affectedGuests = guests.filter(
-    (guest) => guest.isUnreachable && isManagedState(guest.haState) && !isStoppedByHa(guest),
-  )
+  const affectedGuests = guests.filter((guest) => guest.isUnreachable && !isStoppedByHa(guest))
   if (affectedGuests.length === 0) return ''
 
   const ha = await observe(readHa(proxmox, signal))
@@ -168,8 +174,11 @@ async function readHaForecast(
 
   const sentences = [...new Set(affectedGuests.map(({ node }) => node))].flatMap((name) => {
     const node = outlookNode(ha.value, name)
-    const haGuests = outlookGuestsOfNode(ha.value, node, incidents).filter(({ haState }) => isManagedState(haState))
-    const facts = { node, guests: haGuests, ...outlookCluster(ha.value) }
+    // Guests without HA may be running if their node is only cut off, or is slow and still listed as online.
+    const isDead = node.state !== 'online' && !affectedGuests.some((guest) => guest.node === name && guest.cutOff)
+    const isPredictable = ({ haState }: OutlookGuest): boolean => isDead || isManagedState(haState)
+    const nodeGuests = outlookGuestsOfNode(ha.value, node, incidents).filter(isPredictable)
+    const facts = { node, guests: nodeGuests, ...outlookCluster(ha.value) }
     return groupByForecast(facts).map((group) => describeGroup(group, facts, context).sentence)
   })
   return sentences.join(' ')

@@ -6,17 +6,21 @@
  * Every line with a warning or an unknown value is kept.
  */
 
-import { joinInSentence } from '../../core/cards/name-list.ts'
+import { maxButtons, toStepButtons } from '../../cluster/ha/prediction/dead-node-step.ts'
+import { joinFewNames } from '../../core/cards/name-list.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
-import { type Action, commandButton, type Field, type Message, optionalField } from '../../core/message.ts'
+import { type Action, type Field, type Message, optionalField } from '../../core/message.ts'
 import type { Guest, Node } from '../../proxmox/port.ts'
 import { guestsStillDown } from '../incidents/affected.ts'
-import { getGuestName } from '../incidents/cards/guest-sentences.ts'
+import { countGuests, getGuestName } from '../incidents/cards/guest-sentences.ts'
 import { wholeIncidentCard } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
+import { describeSituation } from '../incidents/cards/incident-situation.ts'
+import { withAck } from '../incidents/cards/incident-title.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerCut } from '../incidents/power-cut.ts'
+import type { DeadNodeAdvice } from './dead-nodes.ts'
 import { describeAbsences, type Line, type Texts } from './status-lines.ts'
 
 interface Situation {
@@ -26,6 +30,7 @@ interface Situation {
   guests: readonly Guest[]
   incidents: readonly Incident[]
   quorum: Line
+  deadNodeAdvice: DeadNodeAdvice
 }
 
 /**
@@ -33,7 +38,7 @@ interface Situation {
  * card of the whole cluster.
  */
 export function focusOnFailure(overview: Message, situation: Situation, texts: Texts, context: RenderContext): Message {
-  const { downNodes, incidents, quorum } = situation
+  const { downNodes, incidents, quorum, deadNodeAdvice } = situation
   const { translate } = texts
 
   // Pick the most important incident. Skip power cuts, which the command already shows in a notice at the top.
@@ -61,9 +66,10 @@ export function focusOnFailure(overview: Message, situation: Situation, texts: T
     fields: [
       ...fields.filter(({ weight }) => weight !== 'detail'),
       ...downNodeFields,
+      ...(incident ? [] : deadNodeAdvice.fields),
       ...notable.filter((field) => !isRedundant(field)),
     ],
-    actions: listActions(incident, texts),
+    actions: listActions(incident, deadNodeAdvice, texts, context),
   }
 }
 
@@ -80,12 +86,15 @@ function buildAffectedTitle(
   const [node, ...others] = downNodes
   if (!node || others.length > 0 || !hasLeftCluster(node) || quorum.state === 'failed') return undefined
 
-  const names = guestsStillDown(incident).map(getGuestName)
+  const down = guestsStillDown(incident)
+  const names = down.map(getGuestName)
   if (incident.kind !== 'node.lost' || incident.node !== node.name || names.length === 0) return undefined
 
   const state = describeAbsences([node], cutOffNodes, texts).join()
-  const values = { cluster: incident.cluster, state, guests: joinInSentence(names, context.language) }
-  return texts.translate(names.length === 1 ? 'affectsOne' : 'affectsMany', values)
+  // The text below names the guests too, so only count them if there are more than two.
+  const guests = down.length > 2 ? countGuests(down, context) : joinFewNames(names, context.language)
+  const values = { cluster: incident.cluster, state, guests }
+  return withAck(texts.translate(names.length === 1 ? 'affectsOne' : 'affectsMany', values), incident, context)
 }
 
 /**
@@ -104,7 +113,7 @@ function describeDownNodes(
     const names = hosted.map(({ name, vmid }) => name || String(vmid))
     return names.length === 0
       ? state
-      : translate('withGuests', { state, guests: joinInSentence(names, context.language) })
+      : translate('withGuests', { state, guests: joinFewNames(names, context.language) })
   })
   return optionalField(strings.labels.node, lines.join('\n'))
 }
@@ -114,8 +123,17 @@ function isNotable({ value, tone, weight }: Field, { strings }: Texts): boolean 
   return value === strings.common.unknown || (tone !== 'good' && weight !== 'detail')
 }
 
-function listActions(incident: Incident | undefined, { translate, strings }: Texts): Action[] {
-  const details = commandButton(incident ? `incident show ${incident.id}` : 'node list', translate('details'))
-  if (incident?.state !== 'open') return [details]
-  return [{ ...commandButton(`incident ack ${incident.id}`, strings.actions.ack), style: 'primary' }, details]
+/** Returns the buttons: Acknowledge, the steps that the incident's own card offers, and the details. */
+function listActions(
+  incident: Incident | undefined,
+  { steps: nodeSteps }: DeadNodeAdvice,
+  { translate, strings }: Texts,
+  context: RenderContext,
+): Action[] {
+  const acknowledge =
+    incident?.state === 'open' ? [{ line: `incident ack ${incident.id}`, label: strings.actions.ack }] : []
+  const incidentSteps = incident ? describeSituation(incident, context).commands : []
+  const stepsByLine = new Map([...acknowledge, ...nodeSteps, ...incidentSteps].map((step) => [step.line, step]))
+  const details = { line: incident ? `incident show ${incident.id}` : 'node list', label: translate('details') }
+  return toStepButtons([...[...stepsByLine.values()].slice(0, maxButtons - 1), details])
 }

@@ -113,7 +113,7 @@ export async function changeIncident(
   const result = await services.incidents.act(id, action, where)
   if (!result.done && result.why === 'unknown') throw new UserError('unknown-incident', { given: id })
 
-  // Update the handover's page ourselves. Workers only track a page for an hour, and a handover can end later.
+  // Update the handover's page at once, instead of waiting for a worker.
   const { handover } = result.incident
   if (handover) await services.pages.followHandover(handover.page)
   if (result.done) return result.incident

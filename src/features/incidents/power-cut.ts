@@ -64,23 +64,16 @@ export function readPowerCutCard({ powerCut }: Incident, context: RenderContext)
 }
 
 /**
- * Merges the UPS rule's text, fields and buttons into an incident's card. We do so even after a user has resolved the
+ * Merges the UPS rule's text and fields into an incident's card. We do so even after a user has resolved the
  * incident, because the rule continues.
  */
 export function addPowerCut(card: Message, incident: Incident, context: RenderContext): Message {
   const powerCutCard = readPowerCutCard(incident, context)
   if (!powerCutCard) return card
 
-  // Put the rule's Abort button first, so that it can't move under the pointer during a double click on Acknowledge.
-  const { fields = [], actions = [] } = card
-  const mergedCard = {
-    ...card,
-    ...powerCutCard,
-    // Keep the card's title. It is the power cut's own title, plus who has acknowledged it.
-    title: card.title,
-    fields: [...powerCutCard.fields, ...fields],
-    actions: [...powerCutCard.actions, ...actions],
-  }
+  const { state, text } = powerCutCard
+  const fields = [...powerCutCard.fields, ...(card.fields ?? []), ...warnIfNobodyKnows(incident, context)]
+  const mergedCard = { ...card, state, text, fields }
   const countdownEndsAt = incident.powerCut?.countdownEndsAt
   return countdownEndsAt === undefined ? mergedCard : { ...mergedCard, countdownEndsAt }
 }
@@ -90,11 +83,11 @@ const oncallTexts = defineTexts({
   es: { name: 'De guardia', nobody: 'No se ha avisado a nadie.' },
 })
 
-/** Builds the field that says who has been notified. Before a shutdown, it says explicitly if nobody was. */
-export function buildOncallField(incident: Incident, notified: string, { language }: RenderContext): Field {
+/** Returns a field if the cluster is about to shut down, and no notification has reached anybody. */
+function warnIfNobodyKnows(incident: Incident, { language }: RenderContext): Field[] {
   const { name, nobody } = oncallTexts[language]
-  const lacksPerson = notified === '' && judgePowerCut(incident) === 'urgent'
-  return { name, value: lacksPerson ? nobody : notified }
+  const isKnown = incident.ack !== undefined || incident.timeline.some(({ told }) => told?.result === 'delivered')
+  return !isKnown && judgePowerCut(incident) === 'urgent' ? [{ name, value: nobody }] : []
 }
 
 /**

@@ -45,37 +45,36 @@ const cases: Case[] = [
     when: 'the node has just failed, and Proxmox still calls its guests running',
     facts: { guests: [web1, db1] },
     broken: 'web1 and db1 are not running.',
-    next: 'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA, so no other node takes it over.',
+    next: 'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA and stays down.',
     action: 'Power on pve1.',
-    commands: ['node wake pve1', 'node recover pve1'],
   },
   {
     when: 'all guests of the failed node are managed by HA',
     facts: { guests: [{ ...web1, target: 'pve2' }] },
     broken: 'web1 is not running.',
     next: 'HA restarts web1 on pve2 in 2 to 4 minutes.',
-    action: 'Nothing to do.',
+    action: 'Power on pve1.',
   },
   {
     when: 'the HA manager was on the failed node',
     facts: { node: { ...offline, isManager: true }, guests: [web1] },
     broken: 'web1 is not running.',
     next: 'HA restarts web1 on another node in 3 to 4 minutes.',
-    action: 'Nothing to do.',
+    action: 'Power on pve1.',
   },
   {
     when: 'a minute and a half has passed',
     facts: { node: { ...offline, state: 'fencing', offlineSeconds: 90 }, guests: [web1] },
     broken: 'web1 is not running.',
     next: 'HA restarts web1 on another node in 1 to 3 minutes.',
-    action: 'Nothing to do.',
+    action: 'Power on pve1.',
   },
   {
     when: 'the node is fenced',
     facts: { node: { ...offline, state: 'fenced', offlineSeconds: 130 }, guests: [web1] },
     broken: 'web1 is not running.',
     next: 'HA restarts web1 on another node within a minute.',
-    action: 'Nothing to do.',
+    action: 'Power on pve1.',
   },
   {
     when: 'HA takes longer than it ever should',
@@ -83,7 +82,7 @@ const cases: Case[] = [
     broken: 'web1 is not running.',
     next: 'HA should have restarted web1 on another node by now.',
     action: 'Power on pve1. Look at what keeps HA from restarting web1.',
-    commands: ['ha status', 'node wake pve1', 'node recover pve1'],
+    commands: ['ha status'],
   },
   {
     when: 'the node is offline and its guests run elsewhere',
@@ -91,7 +90,6 @@ const cases: Case[] = [
     broken: '',
     next: '',
     action: 'Power on pve1.',
-    commands: ['node wake pve1'],
   },
   {
     when: 'the node is back, and guests without HA are stopped',
@@ -112,16 +110,16 @@ const cases: Case[] = [
     when: 'the cluster has no quorum',
     facts: { guests: [web1, db1], hasQuorum: false },
     broken: 'web1 and db1 are not running.',
-    next: 'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s. db1 is not managed by HA, so no other node takes it over.',
+    next: 'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s. db1 is not managed by HA and stays down.',
     action: 'Power on the nodes that are offline, or repair the network between them.',
-    commands: ['quorum', 'node wake pve1', 'node recover pve1'],
+    commands: ['quorum'],
   },
   {
     when: 'HA is disarmed',
     facts: { guests: [web1], isHaDisarmed: true },
     broken: 'web1 is not running.',
     next: 'HA is disarmed and does not restart web1.',
-    action: 'Arm HA.',
+    action: 'Power on pve1. Arm HA.',
     commands: ['ha arm'],
   },
   {
@@ -138,7 +136,6 @@ const cases: Case[] = [
     broken: 'web1 is not running.',
     next: 'HA finds no node that may run web1. It keeps trying.',
     action: 'Power on pve1. If pve1 stays offline, change the HA rules of web1.',
-    commands: ['node wake pve1', 'node recover pve1'],
   },
   {
     when: 'the node was rebooted and is not back',
@@ -146,7 +143,6 @@ const cases: Case[] = [
     broken: 'web1 is not running.',
     next: 'web1 starts when pve1 is back from its reboot. No other node takes it over.',
     action: 'If pve1 is not back in 10 minutes, power it on.',
-    commands: ['node wake pve1', 'node recover pve1'],
   },
   {
     when: 'the guest was stopped on request',
@@ -154,28 +150,30 @@ const cases: Case[] = [
     broken: '',
     next: '',
     action: 'Power on pve1.',
-    commands: ['node wake pve1'],
   },
 ]
 
 describe('the outlook when', () => {
   test.each(cases)('$when', ({ facts, commands = [], broken, next, action }) => {
-    expect(english(facts)).toEqual({ broken, next, action, commands })
+    const { nodeSteps, guestsToStart: _guestsToStart, ...outlook } = english(facts)
+    expect(outlook).toEqual({ broken, next, action, commands })
+    // Every node that isn't online has the same next step.
+    const nodeLines = facts.node === online ? [] : ['node wake pve1', 'node recover pve1']
+    expect(nodeSteps.map(({ line }) => line)).toEqual(nodeLines)
   })
 })
 
 test('the same in Spanish', () => {
-  expect(spanish({ guests: [web1, db1] })).toEqual({
+  expect(spanish({ guests: [web1, db1] })).toMatchObject({
     broken: 'web1 y db1 no funcionan.',
-    next: 'HA reinicia web1 en otro nodo en 2 a 4 minutos. db1 no tiene HA, así que ningún otro nodo toma su lugar.',
+    next: 'HA reinicia web1 en otro nodo en 2 a 4 minutos. db1 no tiene HA y seguirá sin funcionar.',
     action: 'Enciende pve1.',
-    commands: ['node wake pve1', 'node recover pve1'],
   })
 })
 
 test('a node with many guests is summed up', () => {
   const guests = Array.from({ length: 40 }, (_, i): OutlookGuest => ({ guest: `vm:${200 + i}`, haState: 'started' }))
-  expect(english({ guests }).broken).toBe('vm:200, vm:201, vm:202, vm:203, vm:204, vm:205 and 34 more are not running.')
+  expect(english({ guests }).broken).toBe('vm:200, vm:201, vm:202 and 37 more are not running.')
 })
 
 describe('why NODE', () => {

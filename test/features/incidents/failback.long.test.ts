@@ -115,7 +115,7 @@ test('after two failures in a row a guest returns to its first node', async () =
 
 test.each([
   ['node-affinity', { resources: 'vm:100', nodes: 'pve1:2,pve3:1' }, /HA would move it straight back/],
-  ['node-affinity', { resources: 'vm:100', nodes: 'pve1', strict: 1 }, /strict affinity rule does not allow pve3/],
+  ['node-affinity', { resources: 'vm:100', nodes: 'pve1', strict: 1 }, /restricted and does not allow pve3/],
   ['node-affinity', { resources: 'vm:100', nodes: 'pve3' }, /^HA moves it back to pve3 by itself$/],
   ['resource-affinity', { resources: 'vm:100,vm:111', affinity: 'negative' }, /apart from vm:111/],
   ['resource-affinity', { resources: 'vm:100,vm:101', affinity: 'positive' }, /together with vm:101/],
@@ -195,7 +195,7 @@ test('a resolved card has the button only while a guest is elsewhere and its nod
   await recordFailure('pve3', { 'vm:100': 'pve1', 'vm:101': 'pve3' })
   const incident = incidents[0]!
   expect(suggestFailback(incident, strings.es)).toEqual({
-    id: 'run.ha.failback.i-a0',
+    line: 'ha failback i-a0',
     label: 'Regresar 1 guest a pve3',
   })
   expect(suggestFailback({ ...incident, affected: incident.affected.slice(1) }, strings.en)).toBeUndefined()

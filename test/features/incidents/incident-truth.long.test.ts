@@ -2,7 +2,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
-import { listDetail, sentencesOf } from './cards/card-parts.ts'
 
 let testRedis: TestRedis
 beforeAll(async () => {
@@ -23,21 +22,21 @@ test('the incident of a failed node stays open until every guest runs again, als
   await cluster.until('the card', async () => (await cluster.cards()).length > 0)
   const failed = await card()
   expect(failed.title).toBe('Node pve1 offline: 2 VMs affected')
-  expect(sentencesOf(failed)).toMatch(/^web1 and db1 are down or unreachable since \d+ \w+, \d\d:\d\d UTC\.$/)
+  expect(failed.text).toMatch(/^web1 and db1 are down or unreachable since \d+ \w+, \d\d:\d\d UTC\.$/)
   expect(field(failed, 'What happens next')).toBe(
-    'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA, so no other node takes it over.',
+    'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA and stays down.',
   )
   expect(field(failed, 'What to do')).toBe(
     'Check pve1: if it is off, power it on; if it is on, check its network cable and switch.',
   )
-  expect(buttons(failed)).toEqual(['Acknowledge', 'Power on pve1', 'If pve1 stays down', 'Note', 'Resolve'])
+  expect(buttons(failed)).toEqual(['Acknowledge', 'Power on pve1', 'If pve1 stays down', 'Note'])
   const spanish = await card('guardia')
   expect(spanish.title).toBe('Nodo pve1 fuera de línea: afecta a 2 VM')
   expect(field(spanish, 'Qué pasará')).toMatch(/^HA reinicia web1 en otro nodo en 2 a 4 minutos\. db1 no tiene HA/)
 
   await cluster.until('the recovery', async () => /recovered/.test((await card()).title))
   expect((await card()).title).toBe('Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere')
-  expect(sentencesOf(await card())).toMatch(
+  expect((await card()).text).toMatch(
     /^db1 is down or unreachable since .*\. web1 has started on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
   )
 
@@ -47,7 +46,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   const waiting = await card()
   expect(waiting.title).toBe('Node pve1 is online again: 1 VM still stopped')
   expect(field(waiting, 'What happens next')).toBe('Nothing starts db1 automatically.')
-  expect(waiting.actions).toContainEqual({ id: 'run.vm.start.102', label: 'Start db1' })
+  expect(waiting.actions).toContainEqual(expect.objectContaining({ id: 'run.vm.start.102', label: 'Start db1' }))
 
   await cluster.run('POST', '/nodes/pve1/qemu/102/status/start')
   await cluster.until('the end', async () => (await card()).state === 'ok')
@@ -62,7 +61,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   cluster.cutPower('pve1')
   await cluster.until('the second card', async () => (await cluster.cards()).length > 1)
   const [again, before] = await cluster.cards()
-  expect(listDetail(again!, 'Earlier incident')[0]).toContain(first.id)
+  expect((await cluster.incidents.get(again!.incident!))?.previous).toBe(first.id)
   expect(again!.state).toBe('failed')
   expect(before!.state).toBe('ok')
 })

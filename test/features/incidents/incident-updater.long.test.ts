@@ -19,7 +19,6 @@ import type { KnownGuest } from '../../../src/features/watch/state.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
-import { sentencesOf } from './cards/card-parts.ts'
 import { Installation, killedRedis } from './installation.ts'
 
 let testRedis: TestRedis
@@ -251,13 +250,10 @@ describe('people', () => {
     for (const key of keysOf(id)) {
       const { message } = (await installation.cards.get(key))!
       expect(message.state).toBe('failed')
-      expect(message.fields?.find(({ name }) => /Status|Estado/.test(name))?.value).toContain(
-        access.person(holder)?.name ?? holder,
-      )
+      expect(message.title).toContain(access.person(holder)?.name ?? holder)
       expect(message.actions?.map((action) => action.id)).toEqual([
         'run.node.wake.pve1',
-        'note',
-        'resolve',
+        'run.node.recover.pve1',
         'run.page.handover',
         'run.incident.take',
       ])
@@ -465,7 +461,7 @@ describe('the events of a running job', () => {
     expect(listShown()).toEqual(['reboot node.lost pve1'])
     const [late] = await incidents.list({ limit: 1 })
     expect(late).toMatchObject({ learntAt: '2026-01-01T00:12:00.000Z', openedAt: '2026-01-01T00:00:00.000Z' })
-    expect(sentencesOf((await installation.cards.get(keysOf(late!.id)[0]!))!.message)).toBe(
+    expect((await installation.cards.get(keysOf(late!.id)[0]!))!.message.text).toBe(
       'Job reboot caused this on purpose. It lasts longer than predicted.',
     )
   })

@@ -10,8 +10,7 @@ import { Access, noGroups } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
-import { incidentCard, wholeIncidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
-import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext, notificationText } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident, Incidents } from '../../../src/features/incidents/incidents.ts'
 import { Heartbeat } from '../../../src/features/incidents/oncall/heartbeat.ts'
 import { OncallNotifier } from '../../../src/features/incidents/oncall/oncall-notifier.ts'
@@ -20,7 +19,6 @@ import { PagerSync } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { type PagerUserAction, pagerClient, pagerHook } from '../../../src/features/incidents/oncall/pagerduty.ts'
 import { listEscalationOrder } from '../../../src/features/incidents/oncall/rotation.ts'
 import { refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
-import { visibleText } from '../../card-text.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 import { Installation, killedRedis } from './installation.ts'
@@ -38,6 +36,9 @@ const people = [
 ]
 const access = new Access([{ role: 'operator', who: ['ana', 'luis'] }], people, { groupsOf: async () => noGroups })
 const renderContext = createRenderContext(strings, access, { language: 'en', tz: 'UTC' })
+/** Returns the replies about notifications in the incident's thread. */
+const listDeliveries = ({ timeline }: Incident): string[] =>
+  timeline.flatMap(({ told }) => (told ? notificationText(told, renderContext) : []))
 const posts = [{ target: 'web:general', renderContext }]
 const plan: OncallPlan = {
   tz: 'UTC',
@@ -145,10 +146,10 @@ describe('notifying people', () => {
     expect(await installation.pages()).toEqual(['1.0.ana.slack.UANA', '1.1.luis.web.luis'])
     await installation.deliver(/web.luis$/)
     await one.notify()
-    const field = (card: ReturnType<typeof incidentCard>) => card.fields?.find(({ name }) => name === 'On call')?.value
-    expect(field(wholeIncidentCard((await incidents.get(id))!, renderContext))).toBe(
-      'Notified ana in Slack\nNotified luis in the web chat',
-    )
+    expect(listDeliveries((await incidents.get(id))!)).toEqual([
+      'Notified ana in Slack',
+      'Notified luis in the web chat',
+    ])
     await incidents.act(id, { kind: 'ack', by: 'web:luis' }, {})
     installation.now += 1_200_000
     await one.notify()
@@ -157,8 +158,7 @@ describe('notifying people', () => {
     const sent = await installation.cards.get(`${id}.1.0.ana.slack.UANA`)
     expect(sent!.message.actions?.map((action) => action.id)).toEqual([
       'run.node.wake.pve1',
-      'note',
-      'resolve',
+      'run.node.recover.pve1',
       'run.page.handover',
       'run.incident.take',
     ])
@@ -197,12 +197,11 @@ describe('notifying people', () => {
       installation.now += 30_000
     }
     expect(await installation.pages()).toEqual(['1.0.ana.discord.7', '1.0.ana.slack.UANA'])
-    const shown = async () => visibleText(incidentCard((await incidents.get(id))!, renderContext))
+    const shown = async () => listDeliveries((await incidents.get(id))!).at(-1)
     expect(await shown()).toContain('Could NOT notify ana')
     await installation.deliver(/discord.7$/)
     await one.notify()
     expect(await shown()).toContain('Notified ana in Discord')
-    expect(await shown()).not.toContain('NOT')
   })
 
   test('a worker that is killed at any Redis command leaves out no message and sends none twice', async () => {
@@ -335,8 +334,7 @@ describe('the pager', () => {
     await until(() => hasRecorded('pager.1.trigger.failed'), 'the refusal')
     await hasRecorded('')
     expect(pager.requests).toBe(1)
-    const card = incidentCard((await incidents.get(id))!, renderContext)
-    expect(visibleText(card)).toContain('Could NOT notify the pager (trigger: HTTP 400')
+    expect(listDeliveries((await incidents.get(id))!).at(-1)).toContain('Could NOT notify the pager (trigger: HTTP 400')
   })
 
   test('its webhook is accepted only with a valid signature, also for an incident that has no key', async () => {

@@ -91,6 +91,15 @@ const card = (node: string, says: RegExp) =>
     return cards.findLast(({ message }) => message.title.includes(node) && says.test(visibleText(message)))
   }, `${node}: ${says}`)
 
+/** Waits until a thread has a reply with this title about the node's incident, and returns the incident's card. */
+async function cardAfterReply(node: string, title: string) {
+  const incidentCard = await card(node, /./)
+  const isReply = ({ message, threadId }: typeof incidentCard) =>
+    threadId === incidentCard.id && message.title === title
+  await advanceUntil(async () => (await bot.messages('ops')).some(isReply), `${node}: ${title}`)
+  return incidentCard
+}
+
 const directMessages = async (person: string, incident: string) =>
   (await bot.messages(person)).filter(({ message }) => message.incident === incident)
 
@@ -107,14 +116,14 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
   await advanceUntil(() => lastHeartbeatAt > 0, 'the first heartbeat: the watcher has looked')
   await bot.say('luis', 'language es', 'ops')
   cutNetwork(installation.sim.cluster, nodeNamed('pve3'))
-  const first = await card('pve3', /Notified the pager/)
+  const first = await cardAfterReply('pve3', 'Notified the pager')
   const id = first.message.incident!
   await worker.kill9()
   // Until the next one starts, there is no heartbeat either.
   await heartbeatStops('the worker died')
   await installation.expireLocks('oncall')
   await startWorker()
-  for (const person of ['ana', 'luis']) await card('pve3', new RegExp(`Notified ${person} in the web chat`))
+  for (const person of ['ana', 'luis']) await cardAfterReply('pve3', `Notified ${person} in the web chat`)
   const ackOf = async (person: string) => (await directMessages(person, id))[0]?.message.actions?.[0]?.label
   expect([await ackOf('ana'), await ackOf('luis')]).toEqual([en.actions.ack, es.actions.ack])
   expect(actions(id)).toEqual(['trigger'])
@@ -125,7 +134,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
   await card('pve3', /acknowledged by luis/)
   await advanceUntil(() => actions(id).length === 2, 'the pager to hear of it')
   healNetwork(installation.sim.cluster, nodeNamed('pve3'))
-  await card('pve3', /resolved automatically/)
+  await card('pve3', /^Resolved: /)
   await advanceUntil(() => actions(id).length === 3, 'the end')
   expect(actions(id)).toEqual(['trigger', 'acknowledge', 'resolve'])
   for (const person of ['ana', 'luis']) {
@@ -137,7 +146,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
 
 test('an acknowledgement in the pager is shown on the card if it is signed', async () => {
   cutNetwork(installation.sim.cluster, nodeNamed('pve2'))
-  const { message } = await card('pve2', /Notified the pager/)
+  const { message } = await cardAfterReply('pve2', 'Notified the pager')
   const say = (agent: string, secret: string) => {
     const data = { incident_key: `quorum-${message.incident}` }
     const by = { id: agent, type: 'user_reference' }
@@ -151,7 +160,7 @@ test('an acknowledgement in the pager is shown on the card if it is signed', asy
   const acked = await card('pve2', /acknowledged by/)
   expect(visibleText(acked.message)).toContain('acknowledged by pager:PANA')
   healNetwork(installation.sim.cluster, nodeNamed('pve2'))
-  await card('pve2', /resolved automatically/)
+  await card('pve2', /^Resolved: /)
 })
 
 test('the heartbeat stops when the worker, the bot or Redis is killed, and goes on when they are back', async () => {

@@ -20,7 +20,7 @@ describe('a loss of quorum', () => {
     expect(lab.card().text).toContain('Nodes pve2 and pve3 are off or unreachable. web and db run on pve1.')
     expect(field(lab.card(), 'What happens next')).toMatch(/^pve1 resets itself about 60 s .* web and db stop then\./)
     expect(field(lab.card(undefined, 'es'), 'Qué pasará')).toMatch(/^pve1 se reinicia solo .* se detienen web y db\./)
-    expect(buttons(lab.card())).toEqual(['Power on pve2', 'Power on pve3', 'If pve2 stays down'])
+    expect(buttons(lab.card())).toEqual(['Power on pve2', 'If pve2 stays down', 'Power on pve3'])
 
     await lab.pass(600)
     expect(lab.card().title).toBe('Cluster main lost quorum: it is read-only; 2 VMs affected')

@@ -8,7 +8,6 @@ import { NtfyServer } from '../../fixtures/ntfy-server.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { PushoverStandIn } from '../../stand-ins/pushover/stand-in.ts'
-import { listDetail } from './cards/card-parts.ts'
 
 const topics = { ana: 'topic-of-ana', carlos: 'topic-of-carlos', rosa: 'topic-of-rosa' }
 const wrongToken = `tk_${'w'.repeat(29)}`
@@ -93,9 +92,13 @@ test('a node fails while the chat is down: both contacts ring, and a receipt ack
   await until(async () => (await ntfy.read(topics.ana)).length > 0, "ana's notification")
 
   bot = await installation.bot('push', settings)
-  const hasAllResults = (message: Message) => listDetail(message, 'On call').length === 5
-  incidentCard = await bot.card(hasAllResults, 'five results', 'ops')
-  expect(listDetail(incidentCard.message, 'On call').sort()).toEqual([
+  incidentCard = await bot.card(({ incidentState }) => incidentState !== undefined, 'the card', 'ops')
+  const listResults = async () =>
+    (await bot.messages('ops'))
+      .filter(({ threadId, message }) => threadId === incidentCard.id && /^(?:Notified|Sent to) /.test(message.title))
+      .map(({ message }) => message.title)
+  await until(async () => (await listResults()).length === 5, 'five results')
+  expect((await listResults()).sort()).toEqual([
     'Notified ana in the web chat',
     'Sent to ana (Pushover): accepted by the server',
     'Sent to ana (ntfy): accepted by the server',

@@ -3,7 +3,6 @@ import type { Impact } from '../../../src/cluster/ha/prediction/impact.ts'
 import { expectNodeLoss, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
 import { fillPool, pullDisk, reinsertDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
-import { sentencesOf } from '../incidents/cards/card-parts.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
 let lab: OutageLab
@@ -35,7 +34,7 @@ test('a failed disk is one incident, which says when redundancy is whole and sta
   pullDisk(lab.sim, node(2), '/dev/sdb')
   await lab.pass(360)
   expect(card().title).toBe('Data on Ceph is degraded: copies are missing')
-  expect(sentencesOf(card())).toBe('Ceph osd.2 on pve2 is down.')
+  expect(card().text).toBe('Ceph osd.2 on pve2 is down.')
   lab.restartWorker()
   await lab.pass(480)
   expect(card()).toMatchObject({
@@ -124,7 +123,7 @@ test('a pool that fills up is announced with its day, and is critical when it is
   lab.restartWorker()
   await lab.pass(360)
   expect(card().state).toBe('warning')
-  expect(sentencesOf(card())).toBe('At its present growth it is full around 8 Jan 2026.')
+  expect(card().text).toBe('At its present growth it is full around 8 Jan 2026.')
   fillPool(lab.sim, 'vms', 1)
   await lab.pass(30)
   expect(card()).toMatchObject({ state: 'failed', title: 'Ceph is full: guests that write to it hang' })

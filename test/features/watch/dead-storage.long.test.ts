@@ -10,7 +10,6 @@ import { setReader } from '../../commands/fixtures/readers.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
-import { sentencesOf } from '../incidents/cards/card-parts.ts'
 import { addArray } from './array.ts'
 
 let testRedis: TestRedis
@@ -78,9 +77,7 @@ test('a lost array is one incident with its nodes and guests, which commands kno
   await cluster.pass(100, pollSeconds)
   const cards = await cluster.cards()
   expect(cards).toMatchObject([{ title: 'Storages array, grp, and Storage are unavailable on pve1 and pve2' }])
-  expect(sentencesOf(cards[0]!)).toBe(
-    'web1 has a disk there and may hang. Assumed to be on the array: grp and Storage.',
-  )
+  expect(cards[0]!.text).toBe('web1 has a disk there and may hang. Assumed to be on the array: grp and Storage.')
 
   const expectedByLine = {
     'why web1': 'cannot reach its disk',

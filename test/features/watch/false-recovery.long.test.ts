@@ -5,7 +5,6 @@ import { setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph, addCephGuests } from '../../../src/simulator/ceph-scenario.ts'
 import { crashGuest, haltVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { inWholeRun } from '../../sample.ts'
-import { sentencesOf } from '../incidents/cards/card-parts.ts'
 import { type LabGuest, OutageLab } from '../incidents/outage-lab.ts'
 
 const files: LabGuest = { vmid: 102, name: 'files', node: 'pve3', start: 'ha' }
@@ -88,7 +87,7 @@ test('a VM that halts on its new node no longer counts as recovered, and alerts'
   await lab.pass(30)
 
   expect(lab.card().title).toBe('Node pve3 offline: 1 VM affected')
-  expect(sentencesOf(lab.card())).toBe('files is not running normally: its state is "internal-error".')
+  expect(lab.card().text).toBe('files is not running normally: its state is "internal-error".')
   expect(lab.card(lab.incidents[1])).toMatchObject({
     title: 'VM 102 (files) is not running normally: halted by QEMU (internal-error)',
     state: 'failed',

@@ -4,7 +4,9 @@
  * Each channel is an `IncidentChannel`, which includes the language and time zone for its messages. Other features use
  * the same list of channels for their own messages about a cluster.
  */
+
 import type { Language } from '../../../core/language.ts'
+import type { Target } from '../../../core/message.ts'
 import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { IncidentChannel } from '../../../features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../features/incidents/incident-service.ts'
@@ -36,7 +38,7 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
  * chat, and a real installation posts nowhere.
  */
 function listChannels(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): IncidentChannel[] {
-  const { channels, oncall } = runtime.config
+  const { channels, clusters, oncall } = runtime.config
   const renderContextIn = (language: Language = 'en'): RenderContext =>
     createRenderContext(strings, runtime.access, { language, tz: oncall.tz })
 
@@ -53,7 +55,10 @@ function listChannels(runtime: Runtime, cluster: string, { lab }: { lab: boolean
   }
 
   // A channel without a `cluster` setting receives the alerts of all clusters.
-  return channels
-    .filter((channel) => (channel.cluster ?? cluster) === cluster)
-    .flatMap(({ post, language }) => post.map((target) => ({ target, renderContext: renderContextIn(language) })))
+  const listChannelsOf = (name: string) => channels.filter((channel) => (channel.cluster ?? name) === name)
+  const listClustersIn = (target: Target): string[] =>
+    clusters.map(({ name }) => name).filter((name) => listChannelsOf(name).some(({ post }) => post.includes(target)))
+  return listChannelsOf(cluster).flatMap(({ post, language }) =>
+    post.map((target) => ({ target, renderContext: renderContextIn(language), clusterNames: listClustersIn(target) })),
+  )
 }

@@ -73,7 +73,11 @@ export function openRecipients({ config, access, queueRedis, prefix }: Runtime) 
     async renderContextOf(person: string, account: Identity = identityOf(person)): Promise<RenderContext> {
       const configured = findPerson(config, person)
       const language = (await preferences.language(account)) ?? configured?.language ?? 'en'
-      return createRenderContext(strings, access, { language, tz: configured?.tz ?? config.oncall.tz })
+      return createRenderContext(strings, access, {
+        language,
+        tz: configured?.tz ?? config.oncall.tz,
+        identity: account,
+      })
     },
   }
 }

@@ -11,6 +11,7 @@ export const outlookEn = {
   downMany: '{guests} are not running.',
   unknown: '{guests} is down or unreachable: its state is unknown.',
   unknownMany: '{guests} are down or unreachable: their state is unknown.',
+  guestCount: '{count} guests',
   anotherNode: 'another node',
   inMinutes: 'in {least} to {most} minutes',
   withinMinutes: 'within {most} minutes',
@@ -18,13 +19,10 @@ export const outlookEn = {
   withoutQuorum:
     'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s.',
   restoreQuorum: 'Power on the nodes that are offline, or repair the network between them.',
-  powerOn: 'Power on {node}.',
-  powerOnByHand: 'Use the power button or the BMC of {node}: it has no known Wake-on-LAN address or power device.',
   cutOff: '{node} is on, but cut off from the cluster.',
+  notTakenOver: 'Without HA, no other node takes over {guests}.',
   mayStillRun: '{guests} may still be running there.',
   resetsItself: '{node} resets itself about 60 s after it was cut off (self-fencing by HA), which stops its guests.',
-  reconnect: 'Check the cluster network of {node} (cable, switch) and its service corosync.',
-  checkNode: 'Check {node}: if it is off, power it on; if it is on, check its network cable and switch.',
   startFailed: 'start failed',
   inBackup: '{state}, being backed up',
   waitForLock: 'It cannot be started or stopped while a task locks it. Ask again when that has ended: `task list`',
@@ -54,7 +52,7 @@ export const outlookEn = {
     startsOnRequest: 'HA starts {guests} within a minute.',
     startsAfterBoot: 'HA starts {guests} after the boot of {node}.',
     startsAfterFailure: 'HA starts {guests} within 3 minutes.',
-    needsNode: '{guests} is not managed by HA, so no other node takes it over.',
+    needsNode: '{guests} is not managed by HA and stays down.',
     moving: 'HA is trying to move {guests} from {node} to another node, for a start there.',
     stranded: 'HA cannot start {guests} on {node}, where a disk is missing, and no migration can leave that node.',
     needsStart: 'Nothing starts {guests} automatically.',
@@ -83,7 +81,7 @@ export const outlookEn = {
   },
   /** Plural forms of the `forecasts` whose wording differs for several guests. */
   forecastsMany: {
-    needsNode: '{guests} are not managed by HA, so no other node takes them over.',
+    needsNode: '{guests} are not managed by HA and stay down.',
     error: '{guests} are in the HA state "error": HA does nothing for them, not even if their node fails.',
     barred: '{guests} stay down: the HA group {rule} allows none of the remaining nodes.',
     keptApart: '{guests} stay down: the rule {rule} keeps them apart from guests on every node that HA would choose.',
@@ -123,6 +121,7 @@ export const outlookEs = defineTranslation(outlookEn, {
   downMany: '{guests} no funcionan.',
   unknown: '{guests} no funciona o no responde: su estado es desconocido.',
   unknownMany: '{guests} no funcionan o no responden: su estado es desconocido.',
+  guestCount: '{count} guests',
   anotherNode: 'otro nodo',
   inMinutes: 'en {least} a {most} minutos',
   withinMinutes: 'en menos de {most} minutos',
@@ -130,14 +129,10 @@ export const outlookEs = defineTranslation(outlookEn, {
   withoutQuorum:
     'El clúster no tiene quórum: nada se inicia ni se recupera hasta que vuelva, y los nodos con guests en HA se reinician solos a los 60 s.',
   restoreQuorum: 'Enciende los nodos que están fuera de línea, o repara la red entre ellos.',
-  powerOn: 'Enciende {node}.',
-  powerOnByHand:
-    'Usa el botón de encendido o el BMC de {node}: no tiene dirección de Wake-on-LAN conocida ni dispositivo de encendido.',
   cutOff: '{node} está encendido, pero desconectado del clúster.',
+  notTakenOver: 'Sin HA, ningún otro nodo toma el lugar de {guests}.',
   mayStillRun: 'Puede que siga ejecutando {guests}.',
   resetsItself: '{node} se reinicia solo unos 60 s después de desconectarse (fencing de HA), y eso detiene sus guests.',
-  reconnect: 'Revisa la red del clúster de {node} (cable, switch) y su servicio corosync.',
-  checkNode: 'Revisa {node}: si está apagado, enciéndelo; si está encendido, revisa su cable de red y el switch.',
   startFailed: 'inicio fallido',
   inBackup: '{state}, respaldo en curso',
   waitForLock:
@@ -168,7 +163,7 @@ export const outlookEs = defineTranslation(outlookEn, {
     startsOnRequest: 'HA inicia {guests} en menos de un minuto.',
     startsAfterBoot: 'HA inicia {guests} tras el arranque de {node}.',
     startsAfterFailure: 'HA inicia {guests} en menos de 3 minutos.',
-    needsNode: '{guests} no tiene HA, así que ningún otro nodo toma su lugar.',
+    needsNode: '{guests} no tiene HA y seguirá sin funcionar.',
     moving: 'HA intenta mover {guests} de {node} a otro nodo, para hacer ahí el inicio.',
     stranded:
       'HA no puede iniciar {guests} en {node}, donde falta un disco, y ninguna migración puede salir de ese nodo.',
@@ -199,7 +194,7 @@ export const outlookEs = defineTranslation(outlookEn, {
     unfreezes: 'HA inicia {guests} en {node} cuando se reinicien los servicios de HA del nodo, en menos de 2 minutos.',
   },
   forecastsMany: {
-    needsNode: '{guests} no tienen HA, así que ningún otro nodo toma su lugar.',
+    needsNode: '{guests} no tienen HA y seguirán sin funcionar.',
     error: '{guests} están en el estado «error» de HA: HA no hace nada, ni siquiera si falla su nodo.',
     barred: '{guests} seguirán sin funcionar: el grupo de HA {rule} no permite ninguno de los nodos que quedan.',
     keptApart:

@@ -10,7 +10,7 @@
  * We only say "Nothing to do" if all the data could be read.
  */
 
-import { joinInSentence } from '../../../core/cards/name-list.ts'
+import { joinFewNames, maxNamesInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { conclude, known } from '../../../core/observed.ts'
@@ -18,6 +18,7 @@ import type { Template } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { describeUnread } from '../../guests/prediction.ts'
 import type { Quorum } from '../../hosts/quorum.ts'
+import { adviseOnDeadNodes, type Step } from './dead-node-step.ts'
 import {
   type ForecastGroup,
   type GuestForecast,
@@ -38,19 +39,17 @@ export interface Outlook {
   next: string
   /** What the reader should do, or "Nothing to do." */
   action: string
-  /** The complete commands that carry out `action`, in the order in which to run them. */
+  /** The complete commands for the guests, in the order in which to run them. */
   commands: string[]
+  /** What to offer as buttons for the node itself, unless it is online. */
+  nodeSteps: Step[]
+  /** The stopped guests that only a user can start. `commands` has a line for each. */
+  guestsToStart: OutlookGuest[]
 }
 
 export interface OutlookContext {
   strings: Strings
   language: Language
-}
-
-/** Sentences that say what to do, and the commands for doing it. */
-interface Advice {
-  actions: string[]
-  commands: string[]
 }
 
 /** Describes a node and its guests. Incident cards and the `why` command both use this, so they agree. */
@@ -60,30 +59,37 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
   const groups = groupByForecast(facts)
 
   const nextSentences: string[] = []
-  const advice: Advice = { actions: [], commands: [] }
+  const nodeAdvice = adviseOnNode(facts, groups, context)
+  const actions = nodeAdvice.advice === '' ? [] : [nodeAdvice.advice]
+  const commands: string[] = []
   if (!hasQuorum) {
     nextSentences.push(texts.withoutQuorum)
-    if (!node.isCutOff) advice.actions.push(texts.restoreQuorum)
-    advice.commands.push('quorum')
+    if (!node.isCutOff) actions.push(texts.restoreQuorum)
+    commands.push('quorum')
   } else if (isAboutToReset(facts)) {
     nextSentences.push(interpolate(texts.resetsItself, { node: node.name }))
   }
 
   for (const group of groups) {
-    const { sentence, action } = describeGroup(group, facts, context)
+    // `broken` already names these guests, so don't repeat a long list twice more.
+    const count = group.guests.length
+    const isNamed = groups.length === 1 && count > maxNamesInSentence
+    const names = isNamed ? interpolate(texts.guestCount, { count }) : undefined
+    const { sentence, action } = describeGroup(group, facts, context, names)
     nextSentences.push(sentence)
     // The advice for `frozen` is to power the node on, which makes no sense if it's on but cut off from the cluster.
     const advisesPowerOn = group.forecast === 'frozen'
-    if (action !== undefined && !(advisesPowerOn && node.isCutOff)) advice.actions.push(action)
-    advice.commands.push(...listCommands(group, node))
+    if (action !== undefined && !(advisesPowerOn && node.isCutOff)) actions.push(action)
+    commands.push(...listCommands(group))
   }
 
-  const { actions, commands } = addNodeAdvice(advice, facts, groups, context)
   return {
     broken: describeDownGuests(facts, context),
     next: nextSentences.join(' '),
     action: concludeAction(actions, facts, context),
     commands: [...new Set(commands)],
+    nodeSteps: nodeAdvice.steps,
+    guestsToStart: groups.filter(({ forecast }) => forecast === 'needsStart').flatMap(({ guests }) => guests),
   }
 }
 
@@ -125,12 +131,13 @@ export function describeGroup(
   { forecast, target, guests }: ForecastGroup,
   facts: OutlookFacts,
   context: OutlookContext,
+  names = nameOutlookGuests(guests, context),
 ): { sentence: string; action: string | undefined } {
   const { node } = facts
   const texts = context.strings.ha.outlook
   const { recovery } = guests[0]!
   const values = {
-    guests: nameOutlookGuests(guests, context),
+    guests: names,
     node: node.name,
     target: target ?? texts.anotherNode,
     rule: recovery?.rule ?? '',
@@ -141,6 +148,8 @@ export function describeGroup(
   const pluralTexts: Partial<Record<GuestForecast, Template<keyof typeof values>>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
   let sentence = interpolate(pluralText ?? texts.forecasts[forecast], values)
+  // The guests of a node that is only cut off may still be running, so don't say that they stay down.
+  if (forecast === 'needsNode' && node.isCutOff) sentence = interpolate(texts.notTakenOver, values)
 
   const protection = guests[0]?.protection
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
@@ -155,15 +164,8 @@ export function describeGroup(
 /** The commands to suggest for each guest with a given forecast, in the order in which to run them. */
 const commandsByForecast = {
   needsStart: ['{type} start {vmid}'],
-  needsNode: ['node wake {node}'],
-  noTarget: ['node wake {node}'],
-  barred: ['node wake {node}'],
-  keptApart: ['node wake {node}', 'ha rules'],
+  keptApart: ['ha rules'],
   ruleUnknown: ['ha rules'],
-  maintenance: ['node wake {node}'],
-  tied: ['node wake {node}'],
-  startFails: ['node wake {node}'],
-  frozen: ['node wake {node}'],
   error: ['ha set {vmid} state:disabled', 'ha set {vmid} state:started'],
   disarmed: ['ha arm'],
   paused: ['{type} resume {vmid}'],
@@ -176,69 +178,41 @@ const commandsByForecast = {
   deadTarget: ['ha status'],
   haUnknown: ['ha status'],
   migrationUnknown: ['ha status'],
-  overdue: ['ha status', 'node wake {node}'],
+  overdue: ['ha status'],
 } as const satisfies Partial<Record<GuestForecast, readonly string[]>>
 
 type CommandTemplate = (typeof commandsByForecast)[keyof typeof commandsByForecast][number]
 
-function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): string[] {
+function listCommands({ forecast, guests }: ForecastGroup): string[] {
   const templatesByForecast: Partial<Record<GuestForecast, readonly CommandTemplate[]>> = commandsByForecast
   const templates = templatesByForecast[forecast] ?? []
   return guests.flatMap(({ guest }) => {
     // An HA ID such as `vm:100` provides both the command (`vm` or `ct`) and the VMID.
     const [type = '', vmid = ''] = guest.split(':')
-    return templates.map((template) => interpolate(template, { type, vmid, node: node.name }))
+    return templates.map((template) => interpolate(template, { type, vmid }))
   })
 }
 
-/**
- * Adds advice about the node itself. If it's cut off, the user should check its network. If it may need powering on, we
- * suggest `node wake`, or the power button if we can't wake that node.
- */
-function addNodeAdvice(
-  advice: Advice,
-  facts: OutlookFacts,
-  groups: readonly ForecastGroup[],
-  { strings }: OutlookContext,
-): Advice {
+/** Returns the advice and the buttons for the node itself, which are empty while it is online. */
+function adviseOnNode(facts: OutlookFacts, groups: readonly ForecastGroup[], { language }: OutlookContext) {
   const { node, hasQuorum, manualPowerNodes = [] } = facts
-  const texts = strings.ha.outlook
-  const values = { node: node.name }
-  const wakeCommand = `node wake ${node.name}`
+  const deadNodes = node.state === 'online' ? [] : [{ ...node, needsPerson: manualPowerNodes.includes(node.name) }]
+  const { advice, steps } = adviseOnDeadNodes(deadNodes, language)
 
-  if (node.isCutOff) {
-    const commands = advice.commands.filter((command) => command !== wakeCommand)
-    return { actions: [interpolate(texts.reconnect, values), ...advice.actions], commands }
-  }
-
-  // Suggest powering the node on if guests wait for it, if it may be running without a network, or if there is nothing
-  // else to say about a node that is down.
-  const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
+  // Without quorum, or during a reboot, the other advice already says to power on a node that is off.
   const isRebooting = groups.some(({ forecast }) => forecast === 'frozen')
-  const guestsNeedNode = advice.commands.includes(wakeCommand)
-  const isDownWithoutAdvice = node.state !== 'online' && advice.actions.length === 0 && !isRecovering
-  const shouldPowerOn = guestsNeedNode || mayStillRun(node) || isDownWithoutAdvice
-  if (!shouldPowerOn) return advice
-
-  const actions = [...advice.actions]
-  if (mayStillRun(node)) actions.unshift(interpolate(texts.checkNode, values))
-  // Without quorum, or during a reboot, the existing advice already mentions powering on.
-  else if (hasQuorum && !isRebooting) actions.unshift(interpolate(texts.powerOn, values))
-
-  const commands = [...advice.commands, wakeCommand]
-  // `node recover` lists the steps to take if the node stays dead.
-  if (guestsNeedNode) commands.push(`node recover ${node.name}`)
-  if (!manualPowerNodes.includes(node.name)) return { actions, commands }
-
-  if (!isRebooting) actions.push(interpolate(texts.powerOnByHand, values))
-  return { actions, commands: commands.filter((command) => command !== wakeCommand) }
+  const isAdvised = node.isOff && !node.isCutOff && (isRebooting || !hasQuorum)
+  return { advice: isAdvised ? '' : advice, steps }
 }
 
 /** Returns whether the node may be running without a network: it isn't online, but isn't known to be off either. */
 const mayStillRun = (node: OutlookNode): boolean => node.state !== 'online' && !node.isOff
 
 /** Converts `next` and `action` into message fields, with the commands listed below the action. */
-export function outlookFields({ next, action, commands }: Outlook, { ha }: Strings): Field[] {
+export function outlookFields(
+  { next, action, commands }: Pick<Outlook, 'next' | 'action' | 'commands'>,
+  { ha }: Strings,
+): Field[] {
   const { labels } = ha.outlook
   const commandLines = commands.map((command) => `\`/pve ${command}\``)
 
@@ -281,5 +255,5 @@ export function nameOutlookGuests(
   { language }: OutlookContext,
 ): string {
   const names = guests.map(({ guest, name }) => name ?? guest)
-  return joinInSentence(names, language)
+  return joinFewNames(names, language)
 }

@@ -4,7 +4,6 @@
  *
  * The texts distinguish between a proven cause and one that is only likely.
  */
-import { asDetail } from '../../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -86,10 +85,7 @@ const adviceByCause: Partial<Record<OutageCause, Exclude<keyof Texts['advice'], 
   unread: 'readLog',
 }
 
-/**
- * Returns advice on preventing a repeat, usually with a command that shows more of the log. Returns `undefined` if
- * there is nothing to do.
- */
+/** Returns advice on preventing a repeat, or `undefined` if there is nothing to do. */
 export function adviseOn(verdict: LogVerdict, { language }: Locale): string | undefined {
   const { node, cause, nic, wasCutOff, evidence } = verdict
 
@@ -102,10 +98,7 @@ export function adviseOn(verdict: LogVerdict, { language }: Locale): string | un
   if (hasLostLinks && (wasCutOff || cause === 'cut-off')) key = 'network'
 
   const texts = verdictTexts[language].advice
-  const advice = nic === undefined ? key && interpolate(texts[key], { node }) : interpolate(texts.nic, { nic })
-  if (advice === undefined) return undefined
-
-  return cause === 'no-log' ? advice : `${advice}\n\`/pve ${suggestLogCommand(verdict)}\``
+  return nic === undefined ? key && interpolate(texts[key], { node }) : interpolate(texts.nic, { nic })
 }
 
 /** Returns the `node log` command that shows more of the relevant log. */
@@ -115,24 +108,22 @@ export function suggestLogCommand(verdict: LogVerdict): string {
 }
 
 /** Returns the card content that shows the verdict's evidence, or the privilege that we need to read the log. */
-export function describeBasis({ evidence, token }: LogVerdict, locale: Locale): { fields: Field[]; log?: string[] } {
+function describeEvidence({ evidence, token }: LogVerdict, locale: Locale): { fields: Field[]; log?: string[] } {
   if (token !== undefined) return { fields: describeMissingPrivilege(token, locale.language) }
   if (evidence.length === 0) return { fields: [] }
-
-  const { basis, untested } = verdictTexts[locale.language]
-  return {
-    fields: [asDetail({ name: basis, value: untested }), describeLogZone(locale)],
-    log: formatLogLines(evidence, locale),
-  }
+  return { fields: [describeLogZone(locale)], log: formatLogLines(evidence, locale) }
 }
 
 /** Builds a standalone message for the verdict, to be posted in an incident's thread. */
 export function verdictMessage(verdict: LogVerdict, context: VerdictContext): Message {
   const advice = adviseOn(verdict, context)
-  const basis = describeBasis(verdict, context)
-  if (advice !== undefined) basis.fields.unshift({ name: context.strings.ha.outlook.labels.action, value: advice })
+  const evidence = describeEvidence(verdict, context)
+  if (advice !== undefined) {
+    const value = verdict.cause === 'no-log' ? advice : `${advice}\n\`/pve ${suggestLogCommand(verdict)}\``
+    evidence.fields.unshift({ name: context.strings.ha.outlook.labels.action, value })
+  }
 
-  const message: Message = { title: summarizeVerdict(verdict, context), state: 'info', ...basis }
+  const message: Message = { title: summarizeVerdict(verdict, context), state: 'info', ...evidence }
   const details = listVerdictDetails(verdict, context)
   if (details.length > 0) message.text = details.join(' ')
   return message

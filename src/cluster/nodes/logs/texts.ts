@@ -52,8 +52,6 @@ const en = {
     readLog: 'Read the log of {node}.',
     journal: 'Check that {node} keeps its journal on disk, in /var/log/journal.',
   },
-  basis: 'Basis',
-  untested: 'Patterns from the source of these programs, not tested on real hardware.',
 } as const
 
 const es = defineTranslation(en, {
@@ -110,8 +108,6 @@ const es = defineTranslation(en, {
     readLog: 'Lee el registro de {node}.',
     journal: 'Revisa que {node} guarde su journal en disco, en /var/log/journal.',
   },
-  basis: 'Base',
-  untested: 'Patrones tomados del código de estos programas, sin probar en hardware real.',
 })
 
 export const verdictTexts = defineTexts({ en, es })

@@ -26,7 +26,7 @@ export function failedBackupsOf(incident: Incident): FailedBackup[] {
   return [...newestByGuest.values()].filter(({ guest }) => hasProblem(incident, `backup ${guest}`))
 }
 
-const maxLines = 8
+const maxLines = 3
 const maxReasonLength = 200
 
 /** Returns one line per guest with the reason for its failure, or an empty string if no backup has failed. */

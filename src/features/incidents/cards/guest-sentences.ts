@@ -6,7 +6,7 @@
  * unresponsive node is "down or unreachable", since it may still be running.
  */
 
-import { joinInSentence } from '../../../core/cards/name-list.ts'
+import { joinFewNames, joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import type { Placeholders, Template, Unchecked, ValueArguments, Values } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -32,8 +32,17 @@ export function formatGuestSentence<Text extends string>(
   ...[values]: ValueArguments<WithoutGuests<NoInfer<Text>>>
 ): string {
   if (guests.length === 0) return ''
-  const names = joinInSentence(guests.map(getGuestName), context.language)
+  const names = joinFewNames(guests.map(getGuestName), context.language)
   return interpolateUnchecked(plural(texts, guests.length), { ...(values as Values | undefined), guests: names })
+}
+
+/** Formats a number of guests as `2 VMs`, `1 container` or, for a mix of both, `3 guests`. */
+export function countGuests(guests: readonly Pick<AffectedGuest, 'guest'>[], { strings }: RenderContext): string {
+  const { vm, ct, guests: mixed } = strings.incidents.counts
+  const types = new Set(guests.map(({ guest }) => guest.split(':')[0]))
+  const count = guests.length
+  if (types.size > 1) return interpolate(mixed, { count })
+  return interpolate(plural(types.has('ct') ? ct : vm, count), { count })
 }
 
 export const joinSentences = (sentences: readonly (string | false | undefined)[]): string =>
@@ -97,13 +106,25 @@ export function findSighting({ signal, downSeconds }: AffectedGuest): (typeof si
   return signal === 'answers' ? 'answers' : 'started'
 }
 
+/** The most running guests that are each shown with their node and downtime. The thread has those of all guests. */
+const maxDetailedGuests = 3
+
 /**
  * Returns one sentence per node and `findSighting` result, such as `web1 has started on pve2 (downtime 2 min 56 s).`
+ * Many guests share their sentences across nodes.
  */
 function describeRunning(incident: Incident, context: RenderContext): string[] {
   const { mayHang, runningNow, withDowntime } = context.strings.incidents
   const running = incident.affected.filter(({ state, node }) => state === 'running' && node !== undefined)
   if (cephOutageOf(incident)) return [formatGuestSentence(mayHang, running, context)]
+
+  if (running.length > maxDetailedGuests) {
+    return sightings.map((sighting) => {
+      const guests = running.filter((guest) => findSighting(guest) === sighting)
+      const place = joinFewNames([...new Set(guests.map(({ node }) => node!))].sort(), context.language)
+      return formatGuestSentence(runningNow[sighting], guests, context, { place })
+    })
+  }
 
   const addDowntime = (text: string, guest: AffectedGuest): string => {
     if (guest.downSeconds === undefined) return text

@@ -7,18 +7,19 @@
  * - A resolved incident shows the outcome and the downtimes.
  * - An informational incident, which collects events that need no action, shows only a title.
  *
+ * Who was notified, and how, is only in the card's thread.
+ *
  * The result depends only on the stored incident and the reader's language and time zone, so any process can render the
  * same card.
  */
 import { asDetail } from '../../../core/cards/marks.ts'
-import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
+import { joinFewNames, joinFirstNames } from '../../../core/cards/name-list.ts'
 import { interpolate } from '../../../core/language.ts'
-import { type Action, commandButton, type Field, type Message, runAction, type State } from '../../../core/message.ts'
+import type { Field, Message, State } from '../../../core/message.ts'
 import { describeReason } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeDegradedTime } from '../ceph-card.ts'
-import { suggestFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, listFaultEvidence } from '../faults/fault-card.ts'
 import { describeUnseenBeginning, formatGuestDowntime } from '../faults/time-ranges.ts'
 import { findPendingHandover } from '../handover.ts'
@@ -29,22 +30,19 @@ import {
   isActive,
   isInformational,
   mainEvent,
-  type Notification,
 } from '../incidents.ts'
 import { getMaintenanceWindow, isOnlyAboutNodes } from '../maintenance.ts'
 import { isOpenEnded } from '../oncall/oncall.ts'
 import { findClusterOutageEvent, isClusterOutage, isNodeOrClusterFailure } from '../outage.ts'
-import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
+import { addPowerCut } from '../power-cut.ts'
 import { describeFailedBackups } from './failed-backups.ts'
 import { findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
-import { causeText, formatIsoTime, notificationText, type RenderContext, toMessageEvent } from './incident-lines.ts'
+import { listCardButtons } from './incident-buttons.ts'
+import { causeText, formatIsoTime, type RenderContext, toMessageEvent } from './incident-lines.ts'
 import { describeSituation, type Situation } from './incident-situation.ts'
 import { incidentTitle, titleWithAck } from './incident-title.ts'
 
-/** The most suggested commands that get a button. Any others only appear in the card's text. */
-const maxCommandButtons = 5
-const maxListedDowntimes = 12
-const maxListedNotifications = 6
+const maxListedDowntimes = 3
 
 /** A sentence of the card's text, or `undefined` to leave it out. */
 type Sentence = string | undefined
@@ -55,51 +53,27 @@ interface CardBody {
   sentences: Sentence[]
   fields: OptionalField[]
   log: string[]
-  actions: Action[]
 }
 
 const hasValue = (field: OptionalField): field is Field => Boolean(field.value)
 
 /**
- * Renders the card for a chat. It hides the log behind a button, and puts the "What to do" field directly above the
- * buttons.
+ * Renders the card for a chat. It leaves the log and the details to `incident show`, so that "What to do" is directly
+ * above the buttons.
  */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
   const { log, ...card } = wholeIncidentCard(incident, context)
-  if (log) {
-    const { actions = [] } = card
-    const showLog = commandButton(toShowLine(incident), context.strings.incidents.showLog)
-    card.actions = [...actions, showLog]
-  }
-  return moveAdviceLast(card, context)
+  if (isInformational(incident)) return card
+
+  card.fields = (card.fields ?? []).filter(({ weight }) => weight !== 'detail')
+  const actions = listCardButtons(incident, context, { hasLog: log !== undefined })
+  if (actions.length > 0) card.actions = actions
+  return card
 }
 
-/** Returns the command that shows the incident in full. */
-export const toShowLine = ({ id }: Incident): string => `incident show ${id}`
-
 /**
- * Rearranges the card so that nothing comes between "What to do" and the buttons. Chats print detail fields after all
- * other fields, so we turn the details into a line of the text instead.
- */
-function moveAdviceLast(card: Message, context: RenderContext): Message {
-  const labels = getAdviceLabels(context)
-  const { text = '', fields = [] } = card
-  if (!fields.some(({ name }) => name === labels.action)) return card
-
-  const advice = fields.filter(({ name }) => name === labels.next || name === labels.action)
-  const details = fields.filter(({ weight }) => weight === 'detail')
-  const facts = fields.filter((field) => !advice.includes(field) && !details.includes(field))
-
-  const detailsText = details.map(({ name, value }) => `${name}: ${value.replaceAll('\n', '; ')}`).join(' · ')
-  return { ...card, text: `${text}\n${detailsText}`.trim(), fields: [...facts, ...advice] }
-}
-
-/** Returns the labels for what happens next (`next`) and for what to do (`action`). */
-const getAdviceLabels = ({ strings }: RenderContext) => strings.ha.outlook.labels
-
-/**
- * Renders every part of the card, including the log, with each detail in a field of its own. `incident show` shows all
- * of it, while `status` and push notifications pick their parts from it.
+ * Renders every part of the card but its buttons. `incident show` shows all of it, while `status` and push
+ * notifications pick their parts from it.
  */
 export function wholeIncidentCard(incident: Incident, context: RenderContext): Message {
   const card: Message = { title: titleWithAck(incident, context), state: incidentCardState(incident) }
@@ -115,9 +89,8 @@ export function wholeIncidentCard(incident: Incident, context: RenderContext): M
   if (text !== '') card.text = text
   if (body.log.length > 0) card.log = body.log
   card.fields = body.fields.filter(hasValue)
-  if (body.actions.length > 0) card.actions = body.actions
 
-  // For a power cut, the text from the UPS shutdown rule replaces ours, and its fields and buttons come first.
+  // For a power cut, the text from the UPS shutdown rule replaces ours, and its fields come first.
   return addPowerCut(card, incident, context)
 }
 
@@ -153,25 +126,23 @@ export function isOffOnPurpose(incident: Incident): boolean {
 }
 
 function buildOpenBody(incident: Incident, context: RenderContext): CardBody {
-  const { previous, cluster } = incident
+  const { previous } = incident
   const labels = context.strings.incidents.fields
-  const adviceLabels = getAdviceLabels(context)
+  const adviceLabels = context.strings.ha.outlook.labels
   const situation = describeSituation(incident, context)
 
   const fields: OptionalField[] = [
     { name: labels.failedBackups, value: describeFailedBackups(incident, context) },
+    ...listResponseFields(incident, context),
     { name: adviceLabels.next, value: situation.next },
     { name: adviceLabels.action, value: situation.action },
-    ...listResponseFields(incident, context),
   ]
   if (previous) fields.push(asDetail({ name: labels.previous, value: `\`incident show ${previous}\`` }))
-  fields.push(asDetail({ name: labels.cluster, value: cluster }))
 
   return {
     sentences: describeFailure(incident, situation, context),
     fields,
     log: [...listFaultEvidence(incident), ...listStartErrorLines(incident)],
-    actions: listActions(incident, situation, context),
   }
 }
 
@@ -187,9 +158,7 @@ function buildResolvedBody(incident: Incident, context: RenderContext): CardBody
     { name: context.strings.incidents.fields.failedBackups, value: describeFailedBackups(incident, context) },
     ...listResponseFields(incident, context),
   ]
-  // The only button left moves recovered guests back to the node that they came from.
-  const failback = suggestFailback(incident, context.strings)
-  return { sentences, log: listFaultEvidence(incident), fields, actions: failback ? [failback] : [] }
+  return { sentences, log: listFaultEvidence(incident), fields }
 }
 
 /** Returns the text of an unresolved incident's card: what is broken, its likely cause, and any caveats. */
@@ -206,9 +175,9 @@ function describeFailure(incident: Incident, { broken }: Situation, context: Ren
   const mentionsStartTime = broken.includes(formatIsoTime(incident.openedAt, context))
   if (!mentionsStartTime) sentences.push(describeUnseenBeginning(incident, context))
 
-  // Mention it if a job, such as a drill, caused more trouble than it had predicted, or for longer.
-  const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
-  if (unpredicted) sentences.push(interpolate(texts.beyond[unpredicted.why], unpredicted))
+  // Name a job, such as a drill, that caused the problem. One that only ran at the same time is named in the thread.
+  const cause = timeline.find(({ event }) => event?.beyond?.why === 'late')?.event?.beyond
+  if (cause) sentences.push(interpolate(texts.beyond.late, cause))
 
   // Some problems are never ended by an event, such as a failed backup that doesn't mention a guest.
   const mustBeResolvedByHand = problems.some((problem) => problem.byHand && isActive(problem))
@@ -239,26 +208,6 @@ function isFailedStart({ kind, cause, values }: IncidentEvent): boolean {
   return cause === 'failed-start' || (kind === 'task.failed' && isStartTask)
 }
 
-export const takeOverAction = runAction('incident take')
-export const handOverAction = runAction('page handover')
-export const acceptHandoverAction = runAction('page accept')
-
-/** Returns the buttons for an unresolved incident. */
-function listActions(incident: Incident, { commands }: Situation, { strings }: RenderContext): Action[] {
-  const { state } = incident
-  const actions: Action[] = []
-  if (state === 'open') actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
-  for (const { line, label } of commands.slice(0, maxCommandButtons)) actions.push({ id: runAction(line), label })
-  actions.push({ id: 'note', label: strings.actions.note })
-  actions.push({ id: 'resolve', label: strings.actions.resolve })
-  if (state === 'acknowledged') actions.push({ id: handOverAction, label: strings.incidents.handOver })
-  if (findPendingHandover(incident)) actions.push({ id: acceptHandoverAction, label: strings.incidents.acceptHandover })
-  // Put "take over" last instead of where Acknowledge was. Otherwise a colleague who clicks Acknowledge a moment too
-  // late would take over the incident.
-  if (state === 'acknowledged') actions.push({ id: takeOverAction, label: strings.incidents.takeOver })
-  return actions
-}
-
 function describeHiddenGuests({ hiddenGuests }: Incident, { strings, language }: RenderContext): Sentence {
   if (!hiddenGuests) return undefined
   return interpolate(strings.incidents.hiddenGuests, { reason: describeReason(hiddenGuests, language) })
@@ -274,7 +223,7 @@ function describeOutcome(incident: Incident, context: RenderContext): Sentence {
   const down = guestsStillDown(incident)
   // A user can resolve an incident while guests are still down.
   if (down.length > 0) {
-    return interpolate(leftDown, { guests: joinInSentence(down.map(getGuestName), context.language) })
+    return interpolate(leftDown, { guests: joinFewNames(down.map(getGuestName), context.language) })
   }
   if (!isNodeOrClusterFailure(incident)) return undefined
 
@@ -314,27 +263,17 @@ function describeFirstAck(incident: Incident, context: RenderContext): Sentence 
 }
 
 /**
- * Returns the fields about the response to the incident: who is handling it, which maintenance window covers it, and
- * who was notified. Fields wrapped in `asDetail` are shown last and in small print.
+ * Returns the fields about the response to the incident. The state is a detail, because the title already has it,
+ * except for who has resolved the incident.
  */
 function listResponseFields(incident: Incident, context: RenderContext): OptionalField[] {
   const labels = context.strings.incidents.fields
   const state = { name: labels.state, value: describeState(incident, context) }
   return [
-    incident.state === 'open' ? asDetail(state) : state,
+    incident.resolved?.by === undefined ? asDetail(state) : state,
     { name: labels.handover, value: describePendingHandover(incident, context) },
     { name: labels.maintenance, value: describeMaintenance(incident, context) },
-    buildNotifiedField(incident, context),
   ]
-}
-
-function buildNotifiedField(incident: Incident, context: RenderContext): Field {
-  const notifications = listNewestNotifications(incident)
-  const value = notifications.map((notification) => notificationText(notification, context)).join('\n')
-  // Show this field prominently during a power cut, because the channel needs to see whether anyone was woken up before
-  // the cluster shuts down.
-  if (isPowerCut(incident)) return buildOncallField(incident, value, context)
-  return asDetail({ name: context.strings.incidents.fields.notified, value })
 }
 
 /** Describes the incident's state for cards and tables, such as `acknowledged by ana until …`. */
@@ -367,20 +306,6 @@ function describeMaintenance(incident: Incident, context: RenderContext): string
   const until = isOpenEnded(window) ? hosts.spare.untilBack : formatIsoTime(window.until, context)
   if (why === undefined) return interpolate(texts.inMaintenance, { id, until })
   return interpolate(texts.inMaintenanceWhy, { id, until, why })
-}
-
-/** Returns the most recent notifications, keeping only the latest result for each recipient and method. */
-function listNewestNotifications({ timeline }: Incident): Notification[] {
-  const newest = new Map<string, Notification>()
-  for (const { told: notification } of timeline) {
-    if (!notification) continue
-    // Strip the platform from `ana (discord)`, so that this delivery replaces an earlier failure to reach `ana`.
-    const recipientKey = `${notification.how} ${notification.to.replace(/ \(.*\)$/, '')}`
-    // Delete the old entry first so that the recipient moves to the end of the map, which is the part that we show.
-    newest.delete(recipientKey)
-    newest.set(recipientKey, notification)
-  }
-  return [...newest.values()].slice(-maxListedNotifications)
 }
 
 /** Returns the seconds from the incident's creation to its first acknowledgement (MTTA) and its resolution (MTTR). */

@@ -17,12 +17,19 @@ import type { OpenForm } from '../../../dialog/forms.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
 import { executeLine } from '../../../orders/flow/execute.ts'
 import { readLocale } from '../../../orders/read-order.ts'
-import { failbackLineOf } from '../failback/displaced-guests.ts'
+import { suggestFailback } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isOngoing, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
 import { mayClick, requireClickRight } from './click-rights.ts'
-import { acceptHandoverAction, handOverAction, takeOverAction, toShowLine } from './incident-card.ts'
+import {
+  acceptHandoverAction,
+  handOverAction,
+  takeOverAction,
+  toHandoverLine,
+  toShowLine,
+  toStepAction,
+} from './incident-buttons.ts'
 import { createRenderContext } from './incident-lines.ts'
 import { describeSituation } from './incident-situation.ts'
 import { incidentTitle } from './incident-title.ts'
@@ -43,9 +50,10 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   if (lineOfAction(action) === toShowLine(incident)) return undefined
 
   const { id } = incident
-  const ownershipCommand = findOwnershipCommand(action, id)
+  const ownershipCommand = findOwnershipCommand(action, incident)
   // The command line of a suggested command's button. Undefined for the incident's own buttons.
-  const command = ownershipCommand === undefined ? lineOfAction(action) : undefined
+  const offeredCommand = findOfferedCommand(action, incident, locale, services)
+  const command = ownershipCommand === undefined ? (offeredCommand ?? lineOfAction(action)) : undefined
 
   // On a power cut's card, Abort and the command buttons belong to the automatic shutdown, which handles them.
   const isAbort = action === 'cancel' && !isResolveQuestion(click)
@@ -73,14 +81,14 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
         return answerQuestion(click, () => change({ kind: 'resolve' }), locale, services)
       }
 
-      const isOffered = command === undefined || isCommandOffered(command, incident, locale, services)
+      const isOffered = command === undefined || offeredCommand !== undefined
       if (!isOffered || isDoubleClickOnNextButton(incident, click, services.oncall.now())) {
         throw new UserError('card-changed', { incident: id })
       }
 
       if (command !== undefined) return runCommand(command, click, incident, locale, services)
       if (action === takeOverAction) return change({ kind: 'take' })
-      if (action === handOverAction) return executeLine(toHandoverLine(id), click, locale, services)
+      if (action === handOverAction) return executeLine(toHandoverLine(incident), click, locale, services)
       if (action === acceptHandoverAction) return change({ kind: 'accept', page: incident.handover?.page ?? '' })
       const text = values?.[noteField]?.trim()
       switch (action) {
@@ -98,18 +106,17 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   }
 }
 
-const toHandoverLine = (incident: string): string => `page handover:true incident:${incident}`
-
 /** Returns the command that is equivalent to a button that changes who owns the incident, or `undefined` for others. */
-function findOwnershipCommand(action: Click['action'], incident: string): string | undefined {
+function findOwnershipCommand(action: Click['action'], incident: Incident): string | undefined {
   if (action === handOverAction) return toHandoverLine(incident)
-  return action === takeOverAction || action === acceptHandoverAction ? `incident take ${incident}` : undefined
+  return action === takeOverAction || action === acceptHandoverAction ? `incident take ${incident.id}` : undefined
 }
 
 function toCommandPath(action: Click['action']): string {
   if (action === handOverAction) return 'page'
   if (action === acceptHandoverAction) return 'incident take'
-  return lineOfAction(action) ?? `incident ${action}`
+  // The ID of a command's button begins with the command's two words.
+  return lineOfAction(action)?.split(' ', 2).join(' ') ?? `incident ${action}`
 }
 
 /**
@@ -125,9 +132,11 @@ function runCommand(
 ): Promise<void> {
   const line = services.clusterNames.length > 1 ? `${command} cluster:${cluster}` : command
 
-  // The command's last word is the VMID, so `vm start 100` matches `vm:100` and `died vm:100`.
-  const isSubject = (name: string): boolean => name.endsWith(`:${command.split(' ').at(-1)}`)
-  const downSince = affected.find(({ guest }) => isSubject(guest))?.downSince
+  // The command ends with its VMIDs, so `vm start 100` and `vm start vmids:100,101` match `vm:100` and `died vm:100`.
+  const vmids = new Set(command.split(/[ :]/).at(-1)!.split(','))
+  const isSubject = (name: string): boolean => vmids.has(name.split(':').at(-1)!)
+  const downTimes = affected.filter(({ guest }) => isSubject(guest)).flatMap(({ downSince }) => downSince ?? [])
+  const downSince = downTimes.sort().at(-1)
   const seenAt = downSince ?? problems.findLast(({ key }) => isSubject(key))?.at ?? openedAt
   return executeLine(line, click, locale, services, Math.floor(Date.parse(seenAt) / 1000))
 }
@@ -149,12 +158,19 @@ async function answerQuestion(
   await closeQuestion(click, interpolate(acts.resolve, { who }), locale, services)
 }
 
-/** Returns whether the card still suggests this command. */
-function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
-  if (incident.state === 'resolved') return command === failbackLineOf(incident)
-
-  const { commands } = describeSituation(incident, createRenderContext(services.strings, services.access, locale))
-  return commands.some(({ line }) => line === command)
+/** Returns the command of a button, or `undefined` if it has none or the incident no longer suggests it. */
+function findOfferedCommand(
+  action: Click['action'],
+  incident: Incident,
+  locale: Locale,
+  { strings, access }: DispatchServices,
+): string | undefined {
+  const context = createRenderContext(strings, access, locale)
+  const steps =
+    incident.state === 'resolved'
+      ? [suggestFailback(incident, context.strings) ?? []].flat()
+      : describeSituation(incident, context).commands
+  return steps.find((step) => toStepAction(step) === action)?.line
 }
 
 /** Two clicks within this time count as a double click. */

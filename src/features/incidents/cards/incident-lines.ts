@@ -32,17 +32,20 @@ export interface RenderContext {
   tz: string
   /** Returns a user's display name. */
   nameOf(identity: Identity): string
+  /** Returns whether an account belongs to the user that the message is for. Not set for a channel. */
+  isReader?: ((identity: Identity) => boolean) | undefined
 }
 
 export const createRenderContext = (
   strings: Record<Language, Strings>,
   access: Access,
-  { language, tz }: Locale,
+  { language, tz, identity: reader }: Locale & { identity?: Identity },
 ): RenderContext => ({
   strings: strings[language],
   language,
   tz,
   nameOf: (identity) => access.nameOf(identity),
+  isReader: reader === undefined ? undefined : (identity) => access.samePerson(identity, reader),
 })
 
 /** Formats a guest for display, such as `VM 100 (web1)` or `CT 101 (dns)`. */

@@ -9,9 +9,10 @@
  */
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { lacksDiskOn } from '../../../cluster/guests/stranded/stranded.ts'
+import { adviseOnDeadNodes, type Step } from '../../../cluster/ha/prediction/dead-node-step.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
-import { joinInSentence } from '../../../core/cards/name-list.ts'
+import { joinFewNames, joinInSentence, maxNamesInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import type { Template } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -27,6 +28,7 @@ import { failedBackupsOf } from './failed-backups.ts'
 import { describeGuests, findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
 import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
 import { listScreenCommands } from './screen-buttons.ts'
+import { listStartStep } from './start-step.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
 /** How much sooner HA can recover the guests of a node that was shut down than those of one that failed. */
@@ -40,8 +42,8 @@ export interface Situation {
   next: string
   /** What users should do. */
   action: string
-  /** The commands that carry out `action`, each with the label for its button. */
-  commands: { line: string; label: string }[]
+  /** The commands that carry out `action`, most important first. */
+  commands: Step[]
 }
 
 export function describeSituation(incident: Incident, context: RenderContext): Situation {
@@ -147,6 +149,7 @@ function describeGuestsWithQuorum(
 
   const downGuests = groupDownGuests(incident, offlineNames)
   const outlooks = describeNodes(offline, downGuests.waiting, incident, context)
+  const guestsToStart = outlooks.flatMap((outlook) => outlook.guestsToStart)
   return {
     broken: joinSentences([
       ...cutOffNodes.map(({ name }) => interpolate(ha.outlook.cutOff, { node: name })),
@@ -158,7 +161,7 @@ function describeGuestsWithQuorum(
       formatGuestSentence(incidents.startsAtBoot, downGuests.starting, context),
     ]),
     action: adviseOnDownGuests(downGuests, outlooks, incident, context),
-    commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => createButton(line, incident, context)),
+    commands: [...listStartStep(guestsToStart, context), ...outlooks.flatMap(({ nodeSteps }) => nodeSteps)],
   }
 }
 
@@ -174,7 +177,8 @@ function describeNodes(
   const protection = haGap && ({ verdict: 'unprotected', gap: haGap } as const)
   const nodeNames = new Set([...offline.map(({ name }) => name), ...waiting.map(lastKnownNode)])
 
-  return [...nodeNames].map((name) => {
+  const describe = (nodes: readonly string[]) => {
+    const name = joinFewNames(nodes, context.language)
     const offlineNode = offline.find((node) => node.name === name)
     const node: OutlookNode = offlineNode ?? {
       name,
@@ -183,7 +187,7 @@ function describeNodes(
       isBooting: awaitedBoots.includes(name),
     }
     const guests = waiting
-      .filter((guest) => lastKnownNode(guest) === name)
+      .filter((guest) => nodes.includes(lastKnownNode(guest)))
       .map((guest) => ({
         ...guest,
         running: false,
@@ -195,8 +199,17 @@ function describeNodes(
       { node, guests, hasQuorum: true, isHaDisarmed: haGap === 'disarmed', deadLrmNodes, manualPowerNodes },
       context,
     )
-  })
+  }
+
+  // Many guests that only wait for their start share one outlook, instead of one for each of their nodes.
+  const specialNodes = new Set([...offline.map(({ name }) => name), ...awaitedBoots, ...(deadLrmNodes ?? [])])
+  for (const guest of waiting) if (!waitsForStart(guest)) specialNodes.add(lastKnownNode(guest))
+  const sharesOutlook = (name: string): boolean => waiting.length > maxNamesInSentence && !specialNodes.has(name)
+  return [...Map.groupBy(nodeNames, (name) => (sharesOutlook(name) ? '' : name)).values()].map(describe)
 }
+
+const waitsForStart = (guest: AffectedGuest): boolean =>
+  (guest.haState ?? 'started') === 'started' && !lacksDiskOn(guest.failover?.startBlockers ?? [], lastKnownNode(guest))
 
 function describeOutage(incident: Incident, context: RenderContext): Situation {
   if (hasProblem(incident, 'unseen')) return describeUnreachableCluster(incident, context)
@@ -252,19 +265,10 @@ function describeLostQuorum(incident: Incident, missing: readonly string[], cont
     advice['quorum.lost'].next,
   ])
 
-  const manualPowerNodes = missing.filter((node) => incident.manualPowerNodes?.includes(node))
-  const action = joinSentences([
-    isSplit && outage.repairNetwork,
-    formatNodeSentence(outage.check, missing, context),
-    formatNodeSentence(outage.byHand, manualPowerNodes, context),
-  ])
-
-  const wakeableNodes = missing.filter((node) => !manualPowerNodes.includes(node))
-  const lines = wakeableNodes.map((node) => `node wake ${node}`)
-  if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
-  const commands = lines.flatMap((line) => createButton(line, incident, context))
-
-  return { broken, next, action: action || advice['quorum.lost'].action, commands }
+  const deadNodes = missing.map((name) => ({ name, needsPerson: incident.manualPowerNodes?.includes(name) }))
+  const { advice: nodeAdvice, steps } = adviseOnDeadNodes(deadNodes, context.language)
+  const action = joinSentences([isSplit && outage.repairNetwork, nodeAdvice])
+  return { broken, next, action: action || advice['quorum.lost'].action, commands: steps }
 }
 
 /** Builds a sentence about some nodes, or returns an empty string if there are none. */
@@ -274,19 +278,6 @@ const formatNodeSentence = (
   context: RenderContext,
 ): string =>
   nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: joinInSentence(nodes, context.language) })
-
-/** Returns a button for a harmless command: `wake`, `recover` or `start`. Other commands only appear in the text. */
-function createButton(line: string, { affected }: Incident, { strings }: RenderContext): Situation['commands'] {
-  const { start, powerOn, staysDown } = strings.incidents
-  const [type, verb, subject = ''] = line.split(' ')
-  if (verb === 'wake') return [{ line, label: interpolate(powerOn, { node: subject }) }]
-  if (verb === 'recover') return [{ line, label: interpolate(staysDown, { node: subject }) }]
-  if (verb !== 'start') return []
-
-  const sid = `${type}:${subject}`
-  const guest = affected.find((candidate) => candidate.guest === sid) ?? { guest: sid }
-  return [{ line, label: interpolate(start, { guest: getGuestName(guest) }) }]
-}
 
 /** Builds the outlook for any other incident, using the standard advice for each kind of its current problems. */
 function describeStandardAdvice(incident: Incident, context: RenderContext): Situation {

@@ -4,18 +4,19 @@
  * The title changes with the incident's state. For example, "Node pve1 offline: 2 VMs affected" may become "Node pve1
  * is online again: 1 VM still stopped", and finally a title that begins with "Resolved:".
  */
-import { joinInSentence } from '../../../core/cards/name-list.ts'
+import { joinFewNames } from '../../../core/cards/name-list.ts'
 import { interpolate } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephTitle, isCephIncident } from '../ceph-card.ts'
 import { faultIncidentTitle, isFaultIncident } from '../faults/fault-card.ts'
 import { formatSpan, listProblemPeriods } from '../faults/time-ranges.ts'
-import { type AffectedGuest, type Incident, isActive, mainEvent, type TimeSpan } from '../incidents.ts'
+import { type Incident, isActive, mainEvent, type TimeSpan } from '../incidents.ts'
 import { cephOutageOf, findClusterOutageEvent, isClusterOutage } from '../outage.ts'
 import { msBetween } from '../timeline.ts'
 import { findLeadingEvent, listStillAffected } from './current-events.ts'
 import { failedBackupsOf } from './failed-backups.ts'
-import { affectedTitle, eventText, plural, type RenderContext } from './incident-lines.ts'
+import { countGuests } from './guest-sentences.ts'
+import { affectedTitle, eventText, type RenderContext } from './incident-lines.ts'
 import { describeFailedNode } from './incident-situation.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
@@ -23,9 +24,10 @@ import { describeStorageLoss } from './storage-loss.ts'
  * Returns the title plus who has acknowledged the incident, so that colleagues see immediately that someone is on it.
  * Used for the chat message, and for lists that have no other place for the state.
  */
-export function titleWithAck(incident: Incident, context: RenderContext): string {
-  const { state, ack } = incident
-  const title = incidentTitle(incident, context)
+export const titleWithAck = (incident: Incident, context: RenderContext): string =>
+  withAck(incidentTitle(incident, context), incident, context)
+
+export function withAck(title: string, { state, ack }: Incident, context: RenderContext): string {
   if (state !== 'acknowledged' || !ack) return title
   return interpolate(context.strings.incidents.titleWithAck, { title, who: context.nameOf(ack.by) })
 }
@@ -56,7 +58,7 @@ export function incidentTitle(incident: Incident, context: RenderContext): strin
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
     const node = event?.node ?? context.strings.common.unknown
-    return interpolate(more.backups, { guests: joinInSentence(backups.map(affectedTitle), context.language), node })
+    return interpolate(more.backups, { guests: joinFewNames(backups.map(affectedTitle), context.language), node })
   }
 
   const leadingEvent = findLeadingEvent(incident)
@@ -135,13 +137,4 @@ export function formatProblemDuration(incident: Incident, problemKey: string): s
 
   const totalMs = periods.reduce((sum, { at, over = at }) => sum + msBetween(at, over), 0)
   return formatSpan(totalMs / 1000, periods, incident, doubtfulPeriods)
-}
-
-/** Formats a number of guests as `2 VMs`, `1 container` or, for a mix of both, `3 guests`. */
-function countGuests(guests: readonly AffectedGuest[], { strings }: RenderContext): string {
-  const { vm, ct, guests: mixed } = strings.incidents.counts
-  const types = new Set(guests.map(({ guest }) => guest.split(':')[0]))
-  const count = guests.length
-  if (types.size > 1) return interpolate(mixed, { count })
-  return interpolate(plural(types.has('ct') ? ct : vm, count), { count })
 }

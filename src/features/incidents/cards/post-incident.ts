@@ -9,6 +9,7 @@
 import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import type { Target } from '../../../core/message.ts'
+import { nameClusterInTitle } from '../../../orders/name-cluster.ts'
 import type { IncidentStore } from '../incident-store.ts'
 import type { Incident } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
@@ -20,6 +21,8 @@ import { buildThreadReplies, type RenderContext, type ThreadReply } from './inci
 export interface IncidentChannel {
   target: Target
   renderContext: RenderContext
+  /** The clusters whose incidents are posted here. If there are several, each card names its cluster. */
+  clusterNames?: readonly string[]
 }
 
 interface PostOptions {
@@ -49,14 +52,15 @@ export async function postIncident(incident: Incident, options: PostOptions): Pr
   await store.markShown(incident)
 }
 
-function buildMainCard(incident: Incident, { target, renderContext }: IncidentChannel): Card {
+function buildMainCard(incident: Incident, { target, renderContext, clusterNames = [] }: IncidentChannel): Card {
+  const card = incidentCard(incident, renderContext)
   return {
     key: cardKey(incident.id, target),
     target,
     // Only the buttons of a power cut need the cluster to be stored with the card. Others get it from the incident.
     cluster: findButtonCluster(incident),
     audience: { cluster: incident.cluster },
-    message: incidentCard(incident, renderContext),
+    message: { ...card, title: nameClusterInTitle(card.title, incident.cluster, clusterNames) },
     stage: incident.version,
   }
 }

@@ -2,6 +2,7 @@
  * Asks for confirmation when a user presses Resolve on an incident whose problems aren't over. The question is posted
  * as a reply to the message that they clicked, and is then replaced by the outcome.
  */
+import { hash } from 'node:crypto'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
@@ -10,20 +11,26 @@ import { createRenderContext } from './incident-lines.ts'
 import { incidentTitle } from './incident-title.ts'
 
 /**
- * Inserted into the key of the clicked message (card) to form the question's key, so that `i-4f2a9c.web.ops` becomes
- * `i-4f2a9c.resolve.web.ops`. Both keys end the same way, which makes the same roles apply to them.
+ * Matches what is inserted into the key of the clicked message (card) to form the question's key, so that
+ * `i-4f2a9c.web.ops` becomes `i-4f2a9c.resolve-7c01.web.ops`. Both keys end the same way, which makes the same roles
+ * apply to them.
  */
-const questionKeyInfix = '.resolve.'
+const questionInfix = /(?<=^i-[a-z0-9]+)\.resolve(?:-\w+)?\./
 
-export const isResolveQuestion = ({ card }: Pick<Click, 'card'>): boolean => /^i-[a-z0-9]+\.resolve\./.test(card)
+export const isResolveQuestion = ({ card }: Pick<Click, 'card'>): boolean => questionInfix.test(card)
+
+/** Returns a key for each click, because a question that has been answered can't be shown again. */
+const toQuestionKey = ({ card, event }: Click): string =>
+  card.replace('.', `.resolve-${hash('sha256', event).slice(0, 4)}.`)
 
 /** Posts the question in the place where the user pressed Resolve. */
 export async function askToResolve(
-  { card: thread, target }: Click,
+  click: Click,
   incident: Incident,
   locale: Locale,
   { access, strings, outbox }: DispatchServices,
 ): Promise<void> {
+  const { card: thread, target } = click
   const { actions, incidents } = strings[locale.language]
   const title = interpolate(incidents.resolveAsk, {
     title: incidentTitle(incident, createRenderContext(strings, access, locale)),
@@ -35,7 +42,7 @@ export async function askToResolve(
   const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons } as const
   const stage = CardStage.waiting
   await outbox.put({
-    key: thread.replace('.', questionKeyInfix),
+    key: toQuestionKey(click),
     target,
     thread,
     audience: { cluster: incident.cluster },
@@ -52,7 +59,7 @@ export async function closeQuestion(
   { language }: Locale,
   { outbox }: DispatchServices,
 ): Promise<void> {
-  const thread = key.replace(questionKeyInfix, '.')
+  const thread = key.replace(questionInfix, '.')
   const message = { title, state: 'info' } as const
   const audience = (await outbox.find(key))?.audience
   await outbox.put({ key, target, thread, audience, language, stage: CardStage.decided, message })

@@ -11,7 +11,7 @@
  * a full storage that freezes twenty VMs is only mentioned once.
  */
 import { percentOf } from '../../../core/cards/marks.ts'
-import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
+import { joinFewNames, joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
 import type { Template, Values } from '../../../core/placeholders.ts'
@@ -20,6 +20,7 @@ import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest
 import { affectedTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { Situation } from '../cards/incident-situation.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
+import { listStartStep } from '../cards/start-step.ts'
 import type { Incident } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
 import {
@@ -41,7 +42,7 @@ import { dependsOnGuest, escalationSeverity } from './urgency.ts'
 const maxCauses = 3
 const maxButtons = 4
 const maxLogLines = 6
-const maxDowntimes = 6
+const maxDowntimes = 3
 
 export const isFaultIncident = (incident: Incident): boolean => faultsOf(incident).length > 0
 
@@ -140,7 +141,7 @@ export function describeNamedCauses(faults: readonly FaultProblem[], context: Re
     .map(([cause, group]) =>
       interpolate(texts.causeOf, {
         cause,
-        guests: joinInSentence(listGuests(group).map(getGuestName), context.language),
+        guests: joinFewNames(listGuests(group).map(getGuestName), context.language),
       }),
     )
   return sentences.join('\n')
@@ -266,12 +267,13 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
   const sentences = groups
     .slice(0, maxCauses)
     .map(([text, group]) =>
-      interpolateUnchecked(text, { guests: joinInSentence(listGuests(group).map(getGuestName), context.language) }),
+      interpolateUnchecked(text, { guests: joinFewNames(listGuests(group).map(getGuestName), context.language) }),
     )
   return joinSentences(sentences)
 }
 
-function listCommands(faults: readonly FaultProblem[], { strings, language }: RenderContext): Situation['commands'] {
+function listCommands(faults: readonly FaultProblem[], context: RenderContext): Situation['commands'] {
+  const { language } = context
   const texts = faultTexts[language]
   const toRemedy = (problem: FaultProblem): Situation['commands'][number] => {
     const [type, vmid] = problem.fault.guest.split(':')
@@ -282,14 +284,17 @@ function listCommands(faults: readonly FaultProblem[], { strings, language }: Re
     }
     const needsDiagnosis = isHalt(problem) || problem.fault.isManagedByHa
     if (needsDiagnosis) return { line: `why ${vmid}`, label: interpolate(texts.examine, { guest }) }
-    if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: interpolate(texts.resume, { guest }) }
-    return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
+    return { line: `vm resume ${vmid}`, label: interpolate(texts.resume, { guest }) }
   }
 
   // Offer to look at the screen before a reset, but after a harmless remedy such as resuming.
   const shown = faults.slice(0, maxButtons)
   const screens = listScreenCommands(listGuests(shown.filter((problem) => !isDeath(problem))), language)
-  const remedies = shown.map(toRemedy)
+  const needsStart = (problem: FaultProblem): boolean => isDeath(problem) && !problem.fault.isManagedByHa
+  const remedies = [
+    ...listStartStep(listGuests(faults.filter(needsStart)), context),
+    ...shown.filter((problem) => !needsStart(problem)).map(toRemedy),
+  ]
   const commands = shown.some(isSilenceEvent) ? [...screens, ...remedies] : [...remedies, ...screens]
 
   const storage = faults.map(getTemplateValues).find((values) => values.storage !== undefined)?.storage

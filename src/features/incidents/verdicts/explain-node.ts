@@ -11,6 +11,7 @@
  */
 import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import type { HaSnapshot } from '../../../cluster/guests/ha-state.ts'
+import { type Step, toStepButtons } from '../../../cluster/ha/prediction/dead-node-step.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../../../cluster/hosts/describe-qdevice.ts'
 import { listNodesWithView, type Qdevice } from '../../../cluster/hosts/quorum.ts'
@@ -18,21 +19,21 @@ import { describeBoot } from '../../../cluster/nodes/boot.ts'
 import { type BootingNodes, listBootOutlook } from '../../../cluster/nodes/booting-nodes.ts'
 import {
   adviseOn,
-  describeBasis,
   listVerdictDetails,
   suggestLogCommand,
   summarizeVerdict,
 } from '../../../cluster/nodes/logs/describe-verdict.ts'
-import { describeLogZone, describeMissingPrivilege, formatLogLines } from '../../../cluster/nodes/logs/show-log.ts'
+import { describeMissingPrivilege } from '../../../cluster/nodes/logs/show-log.ts'
 import { hasRebooted } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Answer } from '../../../core/command.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
-import { commandButton, type Field } from '../../../core/message.ts'
+import type { Field } from '../../../core/message.ts'
 import type { Reason } from '../../../core/observed.ts'
 import { isRoleAtLeast, type Role } from '../../../core/roles.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import type { OwnJob } from '../../../core/work/own-work.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
+import { listStartStep, writeStartLine } from '../cards/start-step.ts'
 import { describeUnseenBeginning } from '../faults/time-ranges.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuestsOfNode, outlookNode } from '../outlook-facts.ts'
@@ -140,21 +141,16 @@ export function explainNode(facts: NodeFacts, context: RenderContext): Answer {
   const card = describeNode(facts, context)
   if (!job) return card
 
-  const jobText = describeAct(job, context.language)
-  // For an offline node, the job replaces the cause that we inferred from the other nodes' logs.
-  if (history.state === 'down') {
-    const { cause } = texts[context.language]
-    card.fields = (card.fields ?? []).map((field) => (field.name === cause ? { ...field, value: jobText } : field))
-  } else {
-    card.text = `${jobText}\n${card.text}`
-  }
+  // An offline node's card already has the job as its cause.
+  const isOffline = history.state === 'down' && !snapshot.cutOffNodes?.includes(facts.name)
+  if (!isOffline) card.text = `${describeAct(job, context.language)}\n${card.text}`
 
   const hasFault = outage?.state === 'failed' || !outlookCluster(snapshot).hasQuorum
   return isUnderWay(job) && !hasFault ? deferToJob(card, job, context) : card
 }
 
 function describeNode(
-  { name, snapshot, incidents, history, outage, qdevice, role }: NodeFacts,
+  { name, snapshot, incidents, history, outage, qdevice, role, job }: NodeFacts,
   context: RenderContext,
 ): Answer {
   const strings = texts[context.language]
@@ -165,6 +161,10 @@ function describeNode(
   // Set if some data couldn't be read, in which case we can't claim that the guests are fine.
   const unread = snapshot.unread ?? snapshot.hidden?.[0]?.reason
   const outlook = describeOutlook({ node, guests, ...outlookCluster(snapshot), manualPowerNodes, unread }, context)
+  // One button starts all the stopped guests, in place of a command for each.
+  const startSteps = listStartStep(outlook.guestsToStart, context)
+  const startLines = new Set(outlook.guestsToStart.map(writeStartLine))
+  outlook.commands = outlook.commands.filter((line) => !startLines.has(line))
   if (outage) {
     outlook.broken = `${outage.cause} ${outlook.broken}`.trim()
     outlook.action = prependAdvice(outage.action, outlook, context)
@@ -190,11 +190,14 @@ function describeNode(
     }))
   const current = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
 
+  // The log lines behind a cause aren't on the card. This button posts them in its thread.
+  const offerLog = (line: string): Step[] => (isRoleAtLeast(role, 'operator') ? [{ line, label: strings.showLog }] : [])
+
   // Choose the reply, going through the five cases at the top of this file.
   if (node.isCutOff) {
-    const cause = { name: strings.cause, value: strings.cutOffCause }
-    const fields = [...outlookFields(outlook, context.strings), cause, ...incidentFields]
-    return { title: interpolate(strings.cutOff, { node: name }), state: 'failed', text: current.guestsText, fields }
+    const fields = [...outlookFields(outlook, context.strings), ...incidentFields]
+    const text = `${strings.cutOffCause}\n${current.guestsText}`
+    return { title: interpolate(strings.cutOff, { node: name }), state: 'failed', text, fields }
   }
 
   const boot = snapshot.boots.get(name)
@@ -208,12 +211,11 @@ function describeNode(
   }
 
   if (history.state === 'back') {
-    const { verdict, isRecent } = history
+    const { verdict } = history
     const card = describeOnline(current, history, context)
-    const hasLog = verdict.evidence.length > 0 || verdict.endedAtSeconds !== undefined
-    const offersLog = isRecent && hasLog && isRoleAtLeast(role, 'operator')
-    if (offersLog) card.actions = [commandButton(suggestLogCommand(verdict), strings.showLog)]
-    return card
+    const hasLog = verdict.evidence.length > 0 || verdict.endedAtSeconds !== undefined || verdict.cause === 'unread'
+    const logSteps = hasLog ? offerLog(suggestLogCommand(verdict)) : []
+    return { ...card, actions: toStepButtons([...startSteps, ...logSteps]) }
   }
   if (history.state === 'silent') return describeSilent(current, history, context)
 
@@ -221,7 +223,15 @@ function describeNode(
     node.offlineSeconds === undefined
       ? interpolate(strings.offline, { node: name })
       : interpolate(strings.offlineFor, { node: name, time: formatDuration(node.offlineSeconds) })
-  return { title, ...describeOffline(current, history, context) }
+  const fields = [...outlookFields(outlook, context.strings), ...incidentFields]
+  if (history.deniedToken !== undefined) fields.push(...describeMissingPrivilege(history.deniedToken, context.language))
+
+  const survivor = history.departure?.evidence[0]?.node
+  const logSteps = survivor === undefined ? [] : offerLog(`node log ${survivor} service:corosync since:1d`)
+  // A Quorum job that took the node down replaces the cause that we inferred from the other nodes' logs.
+  const cause = job ? describeAct(job, context.language) : describeDeparture(history, context)
+  const actions = toStepButtons([...outlook.nodeSteps, ...logSteps])
+  return { title, state: 'failed', text: `${cause}\n${current.guestsText}`, fields, actions }
 }
 
 /** Prepends `step` to the outlook's advice, or returns just `step` if the advice is "Nothing to do". */
@@ -240,24 +250,23 @@ function describeOnline(
   const { node, outlook, guestsText, incidentFields } = current
   const strings = texts[context.language]
   const verdictText = [`${summarizeVerdict(verdict, context)}.`, ...listVerdictDetails(verdict, context)].join(' ')
-  const evidence = describeBasis(verdict, context)
+  const privilegeFields = verdict.token === undefined ? [] : describeMissingPrivilege(verdict.token, context.language)
   const guestsState = isClear(outlook, context) ? 'ok' : 'warning'
 
   if (!isRecent) {
     const bootedAt = timestampMarkup(verdict.bootedAtSeconds * 1000, context)
     const lastBoot = { name: strings.lastBoot, value: `${bootedAt}: ${verdictText}` }
-    const fields = [...outlookFields(outlook, context.strings), ...incidentFields, lastBoot, ...evidence.fields]
-    return { ...evidence, title: interpolate(strings.online, { node }), state: guestsState, text: guestsText, fields }
+    const fields = [...outlookFields(outlook, context.strings), ...incidentFields, lastBoot, ...privilegeFields]
+    return { title: interpolate(strings.online, { node }), state: guestsState, text: guestsText, fields }
   }
 
   const advice = verdict.cause === 'no-privilege' ? strings.grant : adviseOn(verdict, context)
   const title = hasRebooted(verdict) ? strings.onlineAgain : strings.online
   return {
-    ...evidence,
     title: interpolate(title, { node, time: formatDuration(uptimeSeconds) }),
     state: advice === undefined ? guestsState : 'warning',
     text: `${verdictText}\n${guestsText}`,
-    fields: [...listOutlookFields(outlook, advice, context), ...incidentFields, ...evidence.fields],
+    fields: [...listOutlookFields(outlook, advice, context), ...incidentFields, ...privilegeFields],
   }
 }
 
@@ -287,11 +296,8 @@ function describeSilent(
   }
 }
 
-function describeOffline(
-  { outlook, guestsText, incidentFields }: CurrentState,
-  { departure, deniedToken }: Extract<NodeHistory, { state: 'down' }>,
-  context: RenderContext,
-): Omit<Answer, 'title'> {
+/** Describes what the other nodes' logs say about how an offline node left. */
+function describeDeparture({ departure }: Extract<NodeHistory, { state: 'down' }>, context: RenderContext): string {
   const strings = texts[context.language]
   const departureText = departure
     ? interpolate(strings[departure.manner], {
@@ -300,11 +306,5 @@ function describeOffline(
       })
     : strings.unknownYet
 
-  const cause = { name: strings.cause, value: `${departureText} ${strings.logLater}` }
-  const fields = [...outlookFields(outlook, context.strings), cause, ...incidentFields]
-  if (deniedToken !== undefined) fields.push(...describeMissingPrivilege(deniedToken, context.language))
-  if (!departure) return { state: 'failed', text: guestsText, fields }
-
-  fields.push(describeLogZone(context))
-  return { state: 'failed', text: guestsText, fields, log: formatLogLines(departure.evidence, context) }
+  return `${departureText} ${strings.logLater}`
 }

@@ -16,6 +16,7 @@ import { describeOutage, findCephOutage, type StorageOutage } from '../../../clu
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { type findManaged, type HaSnapshot, judgeHaSnapshot } from '../../../cluster/guests/ha-state.ts'
 import { describePrediction, describeUnread } from '../../../cluster/guests/prediction.ts'
+import { toStepButtons } from '../../../cluster/ha/prediction/dead-node-step.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import type { ReasonCode, WhyReason } from '../../../cluster/ha/why/reason.ts'
@@ -245,7 +246,7 @@ function describeSilentNode(report: GuestReport, context: RenderContext): Answer
   // The node is still listed as online but may have just failed, so say what would happen in that case.
   const ifFailed = predictOutlook(report, { ...node, state: 'offline' }, context)
   const next = interpolate(guestTexts.ifFailed, { node: node.name, next: ifFailed.next })
-  const outlook = { broken: '', next, action: guestTexts.askAgain, commands: [`why ${vmid}`] }
+  const outlook = { next, action: guestTexts.askAgain, commands: [`why ${vmid}`] }
   return {
     title: interpolate(guestTexts.unclear, values),
     state: 'warning',
@@ -309,6 +310,8 @@ function describeByReasons(
 
   const state = rateGuestCard(mainCode, { isDown, needsAttention: hasAdvice || cephWarning !== undefined })
   const card: Answer = { title, state, text: describeCause(report, context), fields }
+  if (outlook.nodeSteps.length > 0) return { ...card, actions: toStepButtons(outlook.nodeSteps) }
+
   const runsNormally = state === 'info' && titleKey === 'running'
   return runsNormally ? { ...card, actions: [commandButton(`top ${vmid}`, guestTexts.isSlow)] } : card
 }

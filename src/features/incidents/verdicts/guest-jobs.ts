@@ -50,7 +50,13 @@ export async function readLastJobFields({ services, cluster, caller }: Context, 
 export function deferToJob(card: Answer, job: OwnJob, { strings, language }: RenderContext): Answer {
   const { next, action } = strings.ha.outlook.labels
   const otherFields = (card.fields ?? []).filter(({ name }) => name !== next && name !== action)
-  const deferred = { ...card, fields: [{ name: action, value: adviseToFollow(job, language) }, ...otherFields] }
+  // Powering the node on would interfere with the job.
+  const actions = (card.actions ?? []).filter(({ line }) => !/^node (?:wake|recover) /.test(line ?? ''))
+  const deferred = {
+    ...card,
+    actions,
+    fields: [{ name: action, value: adviseToFollow(job, language) }, ...otherFields],
+  }
   if (card.state === 'failed') deferred.state = 'warning'
   return deferred
 }

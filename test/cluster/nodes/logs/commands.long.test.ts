@@ -3,7 +3,10 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { render as renderForDiscord } from '../../../../src/chat/discord/render.ts'
 import { render as renderForSlack } from '../../../../src/chat/slack/render.ts'
+import { verdictMessage } from '../../../../src/cluster/nodes/logs/describe-verdict.ts'
 import type { Message } from '../../../../src/core/message.ts'
+import { createRenderContext } from '../../../../src/features/incidents/cards/incident-lines.ts'
+import { readNodeHistory } from '../../../../src/features/incidents/verdicts/node-history.ts'
 import { createProxmox } from '../../../../src/proxmox/client.ts'
 import { fail } from '../../../../src/simulator/base/fault.ts'
 import {
@@ -58,6 +61,16 @@ type Site = Awaited<ReturnType<typeof openSite>>
 
 const field = (card: Message, name: string) => card.fields?.find((candidate) => candidate.name === name)?.value
 
+/** Returns the log lines that the thread of pve3's incident shows with the cause of its last outage. */
+async function readEvidence({ harness: { reader, services, access } }: Site): Promise<string[]> {
+  const node = (await reader.resources()).nodes.find(({ name }) => name === 'pve3')!
+  const history = await readNodeHistory(reader, node, { services, signal: new AbortController().signal })
+  if (history.state !== 'back') throw new Error(`pve3 is ${history.state}`)
+
+  const context = createRenderContext(services.strings, access, { language: 'en', tz: 'UTC' })
+  return verdictMessage(history.verdict, context).log ?? []
+}
+
 const faults = {
   'a network cut': ({ sim, node }: Site) => cutNetwork(sim, node),
   'a hung card': ({ sim, node }: Site) => hangNetworkCard(sim, node),
@@ -87,8 +100,10 @@ describe.each(['9.2', '8.4', '7.2'] as const)('why NODE on %s', (pve) => {
 
     const card = await site.harness.say('why pve3', 'viewer')
     expect(card.text).toMatch(verdict)
-    expect(card.log?.join('\n')).toMatch(line)
-    expect(card.log?.length).toBeLessThan(8)
+    expect(card.log).toBeUndefined()
+    const evidence = await readEvidence(site)
+    expect(evidence.join('\n')).toMatch(line)
+    expect(evidence.length).toBeLessThan(8)
     expect(field(card, 'What to do') === 'Nothing to do.').toBe(card.text?.includes('orderly'))
   })
 })
@@ -115,8 +130,9 @@ describe('why NODE', () => {
     await site.pass(60)
 
     const down = await site.harness.say('why did pve3 crash')
-    expect(field(down, 'Cause')).toMatch(/^pve1 lost contact with it .* can be read when it is back/)
-    expect(down.log?.at(-1)).toContain('failed: 3')
+    expect(down.text).toMatch(/^pve1 lost contact with it .* can be read when it is back/)
+    const { reply: survivorLog } = await site.harness.click(down.key, down.actions!.at(-1)!.id)
+    expect(survivorLog?.log?.join('\n')).toContain('failed: 3')
 
     await site.pass(2 * 86_400)
     await site.bringBack()
@@ -136,8 +152,8 @@ describe('why NODE', () => {
 
     const card = await site.harness.say('why pve3', 'viewer')
     expect(card.text).toMatch(/its log just ends\. .* Last line: /)
-    expect(card.log?.filter((line) => line.includes(' pve3 '))).toEqual([])
-    expect(card.actions).toBeUndefined()
+    expect((await readEvidence(site)).filter((line) => line.includes(' pve3 '))).toEqual([])
+    expect(card.actions).toEqual([])
   })
 
   test('names a hung card in its first sentence if somebody then switched the node off', async () => {

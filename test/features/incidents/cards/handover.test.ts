@@ -63,7 +63,11 @@ const runWorker = () => pages.follow({ add: async () => {} })
 const acceptAsAdmin = () => harness.click(listSentTo('web:@admin')[0]!.key, 'ack', 'admin')
 
 test("an incident stays the first person's until the colleague accepts", async () => {
-  expect((await readCard()).actions).toContainEqual({ id: 'run.page.handover', label: 'Hand over' })
+  expect((await readCard()).actions).toContainEqual({
+    id: 'run.page.handover',
+    label: 'Hand over',
+    offeredTo: { role: 'operator', user: 'web:operator' },
+  })
   const { reply: choice } = await harness.click(channelCard, 'run.page.handover')
   expect(choice?.actions?.map(({ label }) => label)).toEqual(['Hand over to ana', 'Hand over to admin'])
   await harness.click(harness.outbox.keys.at(-1)!, choice!.actions![1]!.id)

@@ -13,7 +13,7 @@ import {
 } from '../../../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, entryText } from '../../../../src/features/incidents/cards/incident-lines.ts'
 import { followGuests } from '../../../../src/features/incidents/follow-guests.ts'
-import type { AffectedGuest, Incident, Notification } from '../../../../src/features/incidents/incidents.ts'
+import type { AffectedGuest, Incident } from '../../../../src/features/incidents/incidents.ts'
 import { openEndMs } from '../../../../src/features/incidents/oncall/oncall.ts'
 import { visibleText } from '../../../card-text.ts'
 import { strings } from '../../../commands/fixtures/harness.ts'
@@ -33,16 +33,16 @@ function apply(before: Incident[], seconds: number, event: Partial<ClusterEvent>
 
 const loseNode = (guest = web): Incident => apply([], 0, { kind: 'node.lost', node: 'pve1' }, guest)
 
-test('"What to do" comes last, and the log is behind a button that shows the whole incident', () => {
+test('"What to do" comes last, and deliveries and the log are not on the card', () => {
   const failure = { kind: 'guest.died', cause: 'failed-start', guest: 'vm:100', raw: 'no memory' } as const
   const delivery = { how: 'person', to: 'web:operator (web)', result: 'delivered', once: '1' } as const
   const incident = recordNotification(apply([loseNode()], 130, failure, web), delivery, 0)
 
   const card = incidentCard(incident, context)
   expect(card.fields?.at(-1)?.name).toBe('What to do')
-  expect(card.text).toContain('On call: Notified operator in the web chat')
+  expect(visibleText(card)).not.toContain('Notified')
+  expect(entryText(incident.timeline.at(-1)!, incident, context)).toBe('Notified operator in the web chat')
   expect(card.log).toBeUndefined()
-  expect(card.actions?.at(-1)).toMatchObject({ label: 'Show log', line: `incident show ${incident.id}` })
   expect(wholeIncidentCard(incident, context).log).toEqual(['no memory'])
 })
 
@@ -74,7 +74,10 @@ test.each([
 
 const render = (incident: Incident) => withPlainTimes({ message: wholeIncidentCard(incident, context) }).message
 const readField = (incident: Incident, label: string) => render(incident).fields?.find(({ name }) => name === label)
-const listButtons = (incident: Incident) => render(incident).actions?.map(({ label }) => label)
+function listButtons(incident: Incident, identity?: string): string[] | undefined {
+  const readerContext = identity ? createRenderContext(strings, access, { ...context, identity }) : context
+  return incidentCard(incident, readerContext).actions?.map(({ label }) => label)
+}
 const report = (...events: Reported[]) => Object.assign(new Cluster(), { guests: [] }).events(0, ...events)
 const open = (...events: Reported[]): Incident => report(...events).all[0]!
 const back: Reported = ['node.back', { node: 'pve1' }]
@@ -123,11 +126,8 @@ describe('an open card', () => {
       /^No node with quorum has been seen since 1 Jan, 00:02 UTC/,
     ],
     ['that guests are hidden', { ...open(lost()), hiddenGuests }, /^Guests that are hidden from Quorum may be down/],
-    [
-      'the job that was running',
-      open(lost({ beyond: { job: 'j7', why: 'other' } })),
-      /^Job j7 was changing the cluster/,
-    ],
+    ['nothing of a job that only ran at the time', open(lost({ beyond: { job: 'j7', why: 'other' } })), undefined],
+    ['the job that caused it', open(lost({ beyond: { job: 'j7', why: 'late' } })), /^Job j7 caused this/],
     [
       'the cause, and that no event ends it',
       open(backupJob),
@@ -153,13 +153,12 @@ describe('an open card', () => {
     expect(render(incident).text).toEqual(text instanceof RegExp ? expect.stringMatching(text) : text)
   })
 
-  test('ends with what happens next and what to do, and has its details in the text', () => {
+  test('ends with what happens next and what to do, and leaves its details to `incident show`', () => {
     const announced = { id: 'w1', until: at(3600), why: 'New disks' }
     const incident = { ...open(['ha.disarmed', {}]), announced, previous: 'i-before' }
     const shown = withPlainTimes({ message: incidentCard(incident, context) }).message
-    expect(shown.text).toBe(
-      'Status: open, not acknowledged · Earlier incident: `incident show i-before` · Cluster: main',
-    )
+    expect(shown.text).toBeUndefined()
+    expect(readField(incident, 'Earlier incident')?.value).toBe('`incident show i-before`')
     expect(shown.fields).toEqual([
       { name: 'Maintenance', value: 'New disks (maintenance window w1 until 1 Jan, 01:00 UTC): no alerts are sent' },
       { name: 'What happens next', value: 'If a node fails, its guests are not restarted.' },
@@ -170,19 +169,25 @@ describe('an open card', () => {
     )
   })
 
-  test('has the buttons of its state, and says who has it and to whom it is offered', () => {
+  test('has the buttons of its state, and says to whom the incident is offered', () => {
     const cluster = report(['ha.disarmed', {}])
     expect(listButtons(cluster.only)).toEqual(['Acknowledge', 'Note', 'Resolve'])
 
     cluster.act(60, { kind: 'ack', by: 'web:ana' })
     expect(listButtons(cluster.only)).toEqual(['Note', 'Resolve', 'Hand over', 'Take over'])
-    expect(readField(cluster.only, 'Status')).toEqual({
-      name: 'Status',
-      value: 'acknowledged by ana until 1 Jan, 01:01 UTC',
-    })
+    expect(incidentCard(cluster.only, context).actions?.map(({ offeredTo }) => offeredTo)).toEqual([
+      { role: 'operator' },
+      { role: 'operator' },
+      { role: 'operator', user: 'web:ana' },
+      { role: 'operator', except: 'web:ana' },
+    ])
+    expect(listButtons(cluster.only, 'web:ana')).toEqual(['Note', 'Resolve', 'Hand over'])
+    expect(listButtons(cluster.only, 'web:luis')).toEqual(['Note', 'Resolve', 'Take over'])
 
     cluster.act(120, { kind: 'offer', by: 'web:ana', page: 'p1', to: 'luis', accounts: ['web:luis'] })
-    expect(listButtons(cluster.only)?.slice(2)).toEqual(['Hand over', 'Accept handover', 'Take over'])
+    expect(listButtons(cluster.only)).toEqual(['Note', 'Resolve', 'Hand over', 'Accept handover'])
+    expect(listButtons(cluster.only, 'web:luis')).toEqual(['Note', 'Resolve', 'Accept handover'])
+    expect(listButtons(cluster.only, 'web:eva')).toEqual(['Note', 'Resolve'])
     expect(readField(cluster.only, 'Handover')?.value).toBe(
       'ana asked luis to take over (1 Jan, 00:02 UTC). Not accepted yet.',
     )
@@ -190,26 +195,16 @@ describe('an open card', () => {
     expect(readField(cluster.refresh(3660).only, 'Status')?.value).toBe('open, not acknowledged')
   })
 
-  test('has buttons for five commands at most', () => {
-    const backups = [1, 2, 3, 4, 5, 6].map((vmid): Reported => ['backup.failed', { guest: `vm:${vmid}`, node: 'pve1' }])
-    const incident = open(...backups)
-    expect(listButtons(incident)?.slice(1, -2)).toEqual([1, 2, 3, 4, 5].map((vmid) => `Back up VM ${vmid}`))
-    expect(readField(incident, 'Not backed up')?.value).toContain('VM 6')
+  test('keeps Resolve if no event ends the problem', () => {
+    const backups = [1, 2, 3].map((vmid): Reported => ['backup.failed', { guest: `vm:${vmid}`, node: 'pve1' }])
+    expect(listButtons(open(backupJob, ...backups))).toContain('Resolve')
   })
 
-  test('lists the last six recipients, each with the latest result', () => {
-    const notify = (incident: Incident, [to, result]: readonly [string, Notification['result']], i: number) =>
-      recordNotification(incident, { how: 'person', to, result, once: String(i) }, 0)
-    const others = ['b', 'c', 'd', 'e', 'f', 'g'].map((name) => [`${name} (slack)`, 'delivered'] as const)
-    const list = (...sent: Parameters<typeof notify>[1][]) =>
-      readField(sent.reduce(notify, open(lost())), 'On call')?.value.split('\n')
-
-    const failure = ['ana', 'failed'] as const
-    const delivery = ['ana (slack)', 'delivered'] as const
-    expect(list(failure, delivery)).toEqual(['Notified ana in Slack'])
-    expect(list(failure, ...others, delivery)).toEqual(
-      ['c', 'd', 'e', 'f', 'g', 'ana'].map((to) => `Notified ${to} in Slack`),
-    )
+  test('has four buttons at most', () => {
+    const backups = [1, 2, 3, 4, 5, 6].map((vmid): Reported => ['backup.failed', { guest: `vm:${vmid}`, node: 'pve1' }])
+    const incident = open(...backups)
+    expect(listButtons(incident)).toEqual(['Acknowledge', ...[1, 2, 3].map((vmid) => `Back up VM ${vmid}`)])
+    expect(readField(incident, 'Not backed up')?.value).toContain('and 3 more')
   })
 
   test('has the log of the latest failed start, until that guest runs', () => {
@@ -246,14 +241,14 @@ describe('a resolved card', () => {
       'web answers again. db and dns are running. mail has started, but its guest agent does not answer. ' +
         'old was stopped on request. test was deleted. Downtime: db 5 min, web 1 min 30 s, mail 20 s.',
     )
-    expect(render(incident).actions).toBeUndefined()
+    expect(listButtons(incident)).toBeUndefined()
   })
 
-  test('lists twelve downtimes, and offers to move back the guests that run elsewhere', () => {
+  test('lists three downtimes, and offers to move back the guests that run elsewhere', () => {
     const moved = Array.from({ length: 13 }, (_, i) =>
       named(`g${i}`, { downSeconds: 50 - i, from: 'pve1', node: 'pve2' }),
     )
-    expect(render(resolvedWith(...moved)).text).toMatch(/, g11 39 s and 1 more\.$/)
+    expect(render(resolvedWith(...moved)).text).toMatch(/, g2 48 s and 10 more\.$/)
     expect(listButtons(resolvedWith(...moved))).toEqual(['Move 13 guests back to pve1'])
   })
 
