@@ -47,13 +47,15 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
     fields: [
       { name: 'Nodes that are off or unreachable', value: 'pve2' },
       { name: 'State unknown: their node does not answer', value: 'VM 101 (mail) on pve2' },
+      { name: 'What happens next', value: 'mail is not managed by HA and stays down.' },
+      { name: 'What to do', value: expect.stringMatching(/^Check pve2: if it is off, power it on/) },
       spare,
     ],
-    actions: [{ line: 'why pve2' }],
+    actions: [{ line: 'node wake pve2' }, { line: 'node recover pve2' }, { line: 'why pve2' }],
   })
   expect((await harness.say('caídos', 'viewer', 'es')).title).toMatch(/^1 de 3 nodos sin respuesta/)
   const why = await harness.say('why pve2', 'viewer')
-  expect(why.text).toBe('mail is down or unreachable: its state is unknown.')
+  expect(why.text?.split('\n').at(-1)).toBe('mail is down or unreachable: its state is unknown.')
   expect(visibleText(why)).toContain('check its network cable')
   expect((await harness.say('why mail', 'viewer')).title).toBe('VM 101 (mail): state unknown')
 })

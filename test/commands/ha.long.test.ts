@@ -57,7 +57,7 @@ describe('a session', () => {
 
   test('why names the rule that prefers the node', async () => {
     const card = await harness.say('why web', 'viewer')
-    expect(card).toMatchObject({ state: 'info', text: 'It is on pve1 because rule grupoHA prefers that node.' })
+    expect(card).toMatchObject({ state: 'info', text: 'It is on pve1 because group grupoHA prefers that node.' })
     expect((await harness.say('why db')).text).toContain('not managed by HA')
   })
 

@@ -128,7 +128,7 @@ describe('incidents of guests that die or freeze', () => {
   })
 
   test.each([
-    ['nas', ['run.storage.show.nas', 'run.vm.resume.100', 'run.vm.screen.100']],
+    ['nas', ['run.storage.show.nas', 'run.vm.resume.100']],
     ['nas.old', ['run.vm.resume.100', 'run.vm.screen.100']],
   ])('a VM that froze on the storage %s has only buttons that work', async (storage, buttons) => {
     const cluster = new Cluster().report('guest.io-error', 100)

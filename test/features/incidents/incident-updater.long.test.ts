@@ -148,7 +148,7 @@ test('an incident has a card in every channel of its cluster, in its language, w
   expect(card).toMatchObject({
     incident: incident!.id,
     event: { kind: 'node.lost', cluster: 'main', severity: 'critical', node: 'pve1', at: '2026-01-01T00:00:00.000Z' },
-    actions: [{ id: 'ack' }, { id: 'run.node.wake.pve1' }, { id: 'note' }, { id: 'resolve' }],
+    actions: [{ id: 'ack' }, { id: 'run.node.wake.pve1' }, { id: 'run.node.recover.pve1' }, { id: 'note' }],
   })
   const reply = (await installation.cards.get(`${english}.3`))!
   expect(reply.thread).toBe(english)

@@ -6,6 +6,7 @@ import { hash } from 'node:crypto'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
+import { scheduleExpiry } from '../../../orders/flow/expiry.ts'
 import type { Incident } from '../incidents.ts'
 import { createRenderContext } from './incident-lines.ts'
 import { incidentTitle } from './incident-title.ts'
@@ -28,8 +29,9 @@ export async function askToResolve(
   click: Click,
   incident: Incident,
   locale: Locale,
-  { access, strings, outbox }: DispatchServices,
+  services: DispatchServices,
 ): Promise<void> {
+  const { access, strings, outbox } = services
   const { card: thread, target } = click
   const { actions, incidents } = strings[locale.language]
   const title = interpolate(incidents.resolveAsk, {
@@ -41,8 +43,9 @@ export async function askToResolve(
   ]
   const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons } as const
   const stage = CardStage.waiting
+  const key = toQuestionKey(click)
   await outbox.put({
-    key: toQuestionKey(click),
+    key,
     target,
     thread,
     audience: { cluster: incident.cluster },
@@ -50,6 +53,7 @@ export async function askToResolve(
     stage,
     message,
   })
+  await scheduleExpiry(key, services)
 }
 
 /** Replaces the question and its buttons with `title`. */

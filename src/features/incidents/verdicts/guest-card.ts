@@ -21,7 +21,6 @@ import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import type { ReasonCode, WhyReason } from '../../../cluster/ha/why/reason.ts'
 import { describeStrandedSteps } from '../../../cluster/ha/why/stranded-steps.ts'
-import { groupReasonTexts } from '../../../cluster/ha/why/texts.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import type { WhyFacts, WhyGuest } from '../../../cluster/ha/why/why-facts.ts'
 import { describeBoot } from '../../../cluster/nodes/boot.ts'
@@ -130,7 +129,7 @@ export function describeGuest(
   facts: WhyFacts,
   context: RenderContext,
 ): Answer {
-  const reasons = formatReasons(clusterFacts, facts, vmid, context)
+  const reasons = formatReasons(facts, vmid, context)
   // The guest no longer exists, but HA still has an entry for it.
   if (!listed || !facts.guest) {
     const fields = listAlsoFields(reasons.slice(1), context)
@@ -154,16 +153,9 @@ export function describeGuest(
   return describeStranded(report, context) ?? describeByReasons(report, outage, context)
 }
 
-function formatReasons(
-  { groups }: ClusterSituation,
-  facts: WhyFacts,
-  vmid: number,
-  { strings, language }: RenderContext,
-): FormattedReason[] {
-  // Clusters that use HA groups instead of HA rules need different wording for some reasons.
-  const groupReasons: Partial<Record<ReasonCode, string>> = groups ? groupReasonTexts[language] : {}
+function formatReasons(facts: WhyFacts, vmid: number, { strings }: RenderContext): FormattedReason[] {
   return leadWithFault(findReasons(facts), facts).map(({ code, values, prediction, raw, repair }) => {
-    const statement = interpolateUnchecked(groupReasons[code] ?? strings.ha.reasons[code], { ...values, vmid }).trim()
+    const statement = interpolateUnchecked(strings.ha.reasons[code], { ...values, vmid }).trim()
     // `describePrediction` returns what would happen to the guest and why. We only need the why.
     const sentence = prediction ? `${statement} ${describePrediction(prediction, strings)[1]}` : statement
     // `raw` is Proxmox's original error message.
