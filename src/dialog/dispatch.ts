@@ -14,6 +14,7 @@ import type { Order, PendingOrder } from '../core/order.ts'
 import type { Click, DispatchServices, Line, Timer, TypedLine } from '../orders/events.ts'
 import { resumeAnswered } from '../orders/flow/decisions.ts'
 import { executeOrder, resumeOrder } from '../orders/flow/execute.ts'
+import { bringFormBack } from '../orders/form-refusals.ts'
 import { aroundLine } from '../orders/middleware.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { buildOrder } from '../orders/read-order.ts'
@@ -24,7 +25,7 @@ import { judgeWaitEnd } from '../orders/waiting/wait.ts'
 import { startWaitingNote } from '../orders/waiting-note.ts'
 import { parseLine } from '../syntax/parse-line.ts'
 import { handleClick } from './clicks.ts'
-import { replyWithError, toRequest, type UserRequest, writePendingLine } from './conversation/answers.ts'
+import { auditRefusal, replyWithError, toRequest, type UserRequest, writePendingLine } from './conversation/answers.ts'
 import { addToHistory, rememberOrder } from './conversation/history.ts'
 import { withImpliedGuest } from './conversation/scene.ts'
 import { classifyLine } from './read-message.ts'
@@ -115,6 +116,10 @@ async function refuseOrder(
   services: DispatchServices,
 ): Promise<void> {
   const request = toRequest(line, locale, services)
+
+  // Discord's dialog for a slash command has no card yet, so show the form on one to keep what the user has entered.
+  if (line.typed.isFromForm && (await bringFormBack(refusal, order, services)))
+    return auditRefusal(request, { path: order.path, result: refusal.code }, services)
 
   // If the guest is missing because a job is still creating it, mention that job.
   const job = await findCreatingJob(order, refusal, services)

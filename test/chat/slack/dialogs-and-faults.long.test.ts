@@ -91,17 +91,17 @@ describe('a command that lacks something', () => {
     expect(slack.violations).toEqual([])
   })
 
-  test('begins with five fields; the others follow a click, and nothing typed is lost', async () => {
+  test('begins with its main fields; the others follow a click, and nothing typed is lost', async () => {
     await open(anaInSpanish(), { withWorker: false })
     const view = await openModal(slack, 'vm create', { user: 'ana', ...ops })
     const first = fieldsOf('ana')
-    expect(first).toHaveLength(5)
+    expect(first).toHaveLength(7)
     const hiddenCount = Number(/Más opciones \((\d+)\)/.exec(read(view))?.[1])
 
     slack.fill({ user: 'ana', values: { name: 'typed-first' } })
     expect(read(await showAllFields('ana'))).not.toContain('Más opciones')
-    expect(fieldsOf('ana').slice(0, 5)).toEqual(first)
-    expect(fieldsOf('ana')).toHaveLength(5 + hiddenCount)
+    expect(fieldsOf('ana').slice(0, 7)).toEqual(first)
+    expect(fieldsOf('ana')).toHaveLength(7 + hiddenCount)
 
     await slack.submit({ user: 'ana', values: { node: 'pve3' } })
     expect(read(await cardWith(slack, 'ops', 'typed-first'))).toContain('pve3')
