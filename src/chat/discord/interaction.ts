@@ -49,6 +49,7 @@ export function callerOf(interaction: Interaction): Pick<TypedLine, 'identity' |
 /** Acknowledges a command and stores it in the inbox. A command typed in a thread gets its reply in that thread. */
 export async function storeLine(interaction: StoredInteraction, text: string, ports: ListenPorts): Promise<void> {
   const line: TypedLine = { event: eventOf(interaction), ...callerOf(interaction), text }
+  if (interaction.isModalSubmit()) line.isFromForm = true
   if (interaction.channel?.isThread()) line.thread = threadKey(interaction.channel.id)
   await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(line.event)], ports, () => ports.inbox.said(line))
 }
