@@ -344,6 +344,8 @@ export interface FormField {
   isMultiple?: boolean
   /** Set if each selected option has a priority, as in `pve1:2,pve2`. An option without a number has priority 0. */
   isRanked?: boolean
+  /** Set for a text that may have several lines. */
+  isMultiline?: boolean
   /** The field's initial value. */
   value?: string
   /** The value that applies if the field is left empty, where that is known. The hint states it too. */

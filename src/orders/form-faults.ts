@@ -2,12 +2,13 @@
  * Finds the field of a form that a refusal is about, so that the form can stay open and mark it.
  *
  * Few errors name their argument, because the same code refuses the values of several commands. For the others we look
- * at what the error quotes and suggests, and plan the order again without one value at a time. Planning only reads.
+ * at what the error quotes and suggests, and plan the order again with one value changed at a time. Planning only reads.
  */
 import { UserError } from '../core/errors.ts'
 import type { Order } from '../core/order.ts'
-import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
+import { type ArgFacts, type ArgKind, describeArg, findArg } from '../core/values/args.ts'
 import { listMissingArguments } from '../syntax/parse.ts'
+import { parseLine } from '../syntax/parse-line.ts'
 import type { Suggestion } from '../syntax/repair-hint.ts'
 import type { DispatchServices } from './events.ts'
 import { describeFaults, listSuggestions } from './form.ts'
@@ -55,19 +56,20 @@ async function findField(fault: UserError, order: Order, services: DispatchServi
   const [given, secondGiven] = entered.filter(({ value }) => value === fault.values.given)
   if (given && !secondGiven) return given.name
 
-  // A missing role has its own way on, and so has a danger that a flag such as `wipe:true` accepts.
+  // Only the plan's own refusal can be traced, since a later step doesn't judge values. A missing role is no value.
+  if (fault.code === 'not-allowed' || !isSameRefusal(await tryPlan(order, services), fault)) return undefined
+
   const error = describeFaults([fault], order, services)!
   const corrections = listSuggestions(error, order, services).filter(({ entry }) => entry.path === order.path)
-  if (fault.code === 'not-allowed' || corrections.some((correction) => addsFlag(correction, order))) return undefined
-
-  // Only the plan's own refusal can be traced. A later step, such as queueing the job, doesn't judge values.
-  if (!isSameRefusal(await tryPlan(order, services), fault)) return undefined
-
   // A hint writes a guest by name, where the form has its VMID.
   const corrected = entered.find(({ name, value, kind }) =>
     corrections.some(({ values }) => kind !== 'guest' && name in values && values[name] !== value),
   )
-  return corrected?.name ?? findByOmission(fault, entered, order, services)
+  if (corrected) return corrected.name
+
+  // A danger that a flag such as `wipe:true` accepts is explained on a card of its own, with the button for that flag.
+  if (corrections.some((correction) => addsFlag(correction, order))) return undefined
+  return findByTrial(fault, entered, order, services)
 }
 
 /** Returns the form's values, beginning with the details and ending with the main choices that they depend on. */
@@ -85,20 +87,20 @@ function addsFlag({ entry, values }: Suggestion, order: Order): boolean {
 }
 
 /**
- * Returns the field without which the plan is accepted. Otherwise returns a field that the error quotes, or the one
- * without which the plan gets as far as another error.
+ * Returns the field whose change gets the plan accepted. Otherwise returns a field that the error quotes, or one whose
+ * change gets the plan as far as another error.
  */
-async function findByOmission(
+async function findByTrial(
   fault: UserError,
   entered: readonly Entered[],
   order: Order,
   services: DispatchServices,
 ): Promise<string | undefined> {
-  const command = services.catalogue.commandAt(order.path)
   const changingRefusal: string[] = []
-  for (const { name } of entered) {
-    const { [name]: _omitted, ...values } = order.values
-    if (listMissingArguments({ values }, command).length > 0) continue
+  for (const field of entered) {
+    const { name } = field
+    const values = changeValue(field, order, services)
+    if (!values) continue
 
     const trial = await tryPlan({ ...order, values }, services)
     if (trial === 'accepted') return name
@@ -111,6 +113,31 @@ async function findByOmission(
     ({ kind, value }) => !['guest', 'node', 'choice'].includes(kind) && quotedValues.includes(value.toLowerCase()),
   )
   return quoted?.name ?? (fault.values.guest === undefined ? changingRefusal[0] : undefined)
+}
+
+/** The kinds of required value for which we try another. None of them makes a plan contact another host. */
+const replaceableKinds: readonly ArgKind[] = ['size', 'disk', 'newSize', 'word', 'name', 'snapshot']
+
+/**
+ * Returns the order's values without one of them. A required value is replaced with one from the command's examples
+ * instead. Returns `undefined` if there is none.
+ */
+function changeValue(
+  { name, kind, value }: Entered,
+  order: Order,
+  services: DispatchServices,
+): Order['values'] | undefined {
+  const command = services.catalogue.commandAt(order.path)
+  const { [name]: _omitted, ...values } = order.values
+  if (listMissingArguments({ values }, command).length === 0) return values
+  if (!replaceableKinds.includes(kind)) return undefined
+
+  const replacement = command.examples
+    .filter(({ refuses }) => refuses === undefined)
+    .map(({ input }) => parseLine(input, services.catalogue))
+    .map((parsed) => (parsed.entry ? parsed.given.values[name] : undefined))
+    .find((other) => other !== undefined && other !== value)
+  return replacement === undefined ? undefined : { ...values, [name]: replacement }
 }
 
 const isSameRefusal = (trial: Trial, { code }: UserError): boolean => trial instanceof UserError && trial.code === code

@@ -20,7 +20,7 @@ import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
 import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import type { ValueSources } from '../syntax/completion-values.ts'
-import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
+import { hintDefault, hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'
 import { labelOption } from '../syntax/labels/option-labels.ts'
 import type { DispatchServices } from './events.ts'
@@ -115,7 +115,7 @@ async function buildField(name: string, form: FormState): Promise<FormField> {
     offered.push({ value: 'none', label: labelOption(entry, 'none', language) })
 
   const stated = facts.defaults?.[name]
-  const hint = hintField(entry, name, language, stated)
+  const hint = stated ? hintDefault(stated, language) : hintField(entry, name, language)
   const isConditional = !argFacts.required && entry.command.dependentArguments?.(typedValues).required.includes(name)
   const field: FormField = {
     name,
@@ -125,6 +125,7 @@ async function buildField(name: string, form: FormState): Promise<FormField> {
     required: argFacts.required || isConditional === true,
   }
   if (isConditional) field.isConditional = true
+  if (name === 'notes' && argFacts.kind === 'text') field.isMultiline = true
   if (stated) field.default = stated.value
   if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
 

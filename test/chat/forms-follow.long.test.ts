@@ -160,6 +160,11 @@ describe.skipIf(!hasBrowser)('the web chat', () => {
 
     const { page, field } = await openForm('ha group set', 'group')
     await field('name').selectOption('office')
+    // Forms reuse the list of guests for a few seconds, and get a new one with each change.
+    await until(async () => {
+      await field('name').dispatchEvent('change')
+      return page.getByLabel(/^member/).isVisible()
+    }, 'the new guest')
     await field('nodes.pve3').fill('1')
     await field('nodes.pve2').fill('5')
     expect(await page.getByLabel(/^member/).isChecked()).toBe(true)

@@ -40,7 +40,7 @@ test.each([
 test('the form of a template states its size and storage, and offers only what it can use', async () => {
   const card = await harness.say('vm create template:9000')
 
-  expect(findField(card, 'disk')?.hint).toMatch(/Default: 16G \(as in debian-12-template\)$/)
+  expect(findField(card, 'disk')?.hint).toMatch(/^Default: 16G \(as in debian-12-template\)$/)
   expect(['cores', 'storage'].map((name) => findField(card, name)?.default)).toEqual(['2', 'local-lvm'])
   expect(offered(card, 'node')).toEqual(['pve1'])
   expect(['iso', 'user', 'ip'].map((name) => findField(card, name))).toEqual([undefined, undefined, undefined])
@@ -56,6 +56,9 @@ test.each([
   ['vm create', { name: 'new1', memory: '1G', vmid: '9000' }, 'vmid'],
   ['vm create', { name: 'new1', image: 'debian-13', key: 'hello' }, 'key'],
   ['vm set', { guest: 'web', memory: '4' }, 'memory'],
+  ['vm disk resize', { guest: 'web', size: '1M' }, 'size'],
+  ['vm disk add', { guest: 'web', size: '900T' }, 'size'],
+  ['vm clone', { source: '9000', name: 'new1', node: 'pve2' }, 'node'],
   ['storage add', { id: '1x', type: 'dir', path: '/data' }, 'id'],
   ['storage add', { id: 'local', type: 'dir', path: '/data' }, 'id'],
 ])('"%s" with %o stays open with all its values, and marks %s', async (line, values, field) => {

@@ -150,11 +150,11 @@ function buildMenu(field: FormField): APILabelComponent['component'] {
   return menu
 }
 
-function buildTextInput({ name, required, value }: FormField): APITextInputComponent {
+function buildTextInput({ name, required, value, isMultiline }: FormField): APITextInputComponent {
   const component: APITextInputComponent = {
     type: ComponentType.TextInput,
     custom_id: name,
-    style: TextInputStyle.Short,
+    style: isMultiline ? TextInputStyle.Paragraph : TextInputStyle.Short,
     required,
     max_length: limits.value,
   }

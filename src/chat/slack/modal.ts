@@ -230,6 +230,7 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   }
 
   const input: PlainTextInput = { type: 'plain_text_input', action_id, max_length: limits.text }
+  if (field.isMultiline) input.multiline = true
   if (field.value) input.initial_value = field.value.slice(0, limits.text)
   return input
 }

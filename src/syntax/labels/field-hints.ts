@@ -21,31 +21,23 @@ const texts = defineTexts({
   es: { default: 'Por defecto: {value}', range: 'De {min} a {max}', length: 'Hasta {longest} caracteres' },
 })
 
-/** Matches the sentence of a description that explains the default. */
-const defaultSentence = /(?:^|\. )(?:Default|Por defecto): .*$/
-
-/**
- * Returns the hint for the form field of the argument `name`. It is empty if there is nothing to say.
- * @param stated the default for the form's current values, which replaces the description's general rule
- */
-export function hintField(entry: Entry, name: string, language: Language, stated?: StatedDefault): string {
+/** Returns the hint for the form field of the argument `name`. It is empty if there is nothing to say. */
+export function hintField(entry: Entry, name: string, language: Language): string {
   const schema = findArg(entry.command.args, name)!
   const facts = describeArg(schema)
-  const general = findWording(hints, entry.file, name, language) ?? rewordDescription(entry, name, language)
-  const description = stated ? general.replace(defaultSentence, '') : general
+  const description = findWording(hints, entry.file, name, language) ?? rewordDescription(entry, name, language)
   const rule = description || describeKind(facts, language)
-  const typed = stated?.value ?? facts.default
-  if (typed === undefined) return rule
+  if (facts.default === undefined) return rule
 
-  const label = facts.options ? labelOption(entry, String(schema.parse(typed)), language) : typed
-  const value = stated?.basis ? `${label} (${stated.basis})` : label
-  const sentence = interpolate(texts[language].default, { value })
-  const withDefault = [rule, sentence].filter(Boolean).join('. ')
-  if (withDefault.length <= maxHintLength) return withDefault
-
-  // Only one of the two fits. An argument's fixed default can go, because the field is prefilled with it.
-  return stated ? sentence : rule
+  const value = facts.options ? labelOption(entry, String(schema.parse(undefined)), language) : facts.default
+  const withDefault = [rule, interpolate(texts[language].default, { value })].filter(Boolean).join('. ')
+  // Leave out the default if the hint would get too long. The field is prefilled with it anyway.
+  return withDefault.length <= maxHintLength ? withDefault : rule
 }
+
+/** Returns the hint for a field whose default follows from the form's other values. */
+export const hintDefault = ({ value, basis }: StatedDefault, language: Language): string =>
+  interpolate(texts[language].default, { value: basis ? `${value} (${basis})` : value })
 
 /**
  * Adapts an argument's help text for a form, dropping its opening words if they repeat the label. For example, "Bridge,
@@ -91,7 +83,6 @@ const hints: Wordings = {
   group: ['Decides which nodes the guest prefers', 'Decide qué nodos prefiere el guest'],
   image: ['Ready without an installation', 'Lista sin instalación'],
   onboot: ['Whether it starts with its node', 'Si se inicia junto con su nodo'],
-  prefer: ['Another way to name the HA group', 'Otra forma de indicar el grupo de HA'],
   seen: ['The id that the test of the realm has shown', 'El id que mostró la prueba del dominio'],
   startup: ['Such as 2, or order=2,up=30,down=60, or none', 'Como 2, u order=2,up=30,down=60, o none'],
   state: ['A stopped guest is recovered, but not started', 'Un guest detenido se recupera, pero no se inicia'],
@@ -129,6 +120,7 @@ const hints: Wordings = {
     'Letras, cifras y guiones; empieza con una letra',
   ],
   'ha policy:to': ['Default: show the present policy', 'Por defecto: mostrar la política actual'],
+  'ha prefer:name': ['Letters, digits and hyphens, a letter first', 'Letras, cifras y guiones; empieza con una letra'],
   'ha set:comment': ['The word none removes it', 'La palabra none lo quita'],
   'ha unrule:rule': ['Its name in the list of HA rules', 'Su nombre en la lista de reglas de HA'],
   'impact:storage': ['Only for a storage loss', 'Solo para una pérdida de almacenamiento'],

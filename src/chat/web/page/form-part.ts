@@ -125,7 +125,7 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
     const toggle = (event: Event) => onChange(String((event.currentTarget as HTMLInputElement).checked))
     return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${note}</div>`
   }
-  return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${note}</div>`
+  return html`<div class="field single">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${note}</div>`
 }
 
 function CheckboxGroup({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
@@ -176,6 +176,7 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
   // Leave a conditional field to the server, because the request that would release it may fail or still be under way.
   const required = field.required && !field.isConditional
   const commonProps = { ...aria, name: field.name, required, 'aria-required': field.required, value }
+  if (field.isMultiline) return html`<textarea ...${commonProps} rows="3" onInput=${change} />`
   if (field.type !== 'select' && field.type !== 'boolean') {
     const type = field.type === 'secret' ? 'password' : field.type
     const autocompleteProps = field.type === 'secret' ? { autocomplete: 'new-password' } : { autocomplete: 'off' }
