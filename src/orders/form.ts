@@ -215,7 +215,8 @@ export function describeFieldFaults(
   const other = listSuggestions(error, order, services).find(
     ({ entry, isComplete }) => isComplete && entry.path !== order.path && entry.command.risk !== 'reads',
   )
-  if (!other || name === undefined || secondName !== undefined || error.says.includes(other.written)) return described
+  if (!other || name === undefined || secondName !== undefined || error.says.includes(other.entry.path))
+    return described
   return { ...described, fields: { [name]: interpolate(otherWay, { says: error.says, line: other.line }) } }
 }
 

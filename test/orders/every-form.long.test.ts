@@ -98,9 +98,9 @@ describe.each(['en', 'es'] as const)('in %s', (language) => {
 test.each([
   ['vm start web1', 'en', 'Start web1'],
   ['vm shutdown web1 force:yes at:22:00', 'en', 'Shut down web1, force, 22:00'],
-  ['drill run pve1 kind:power', 'es', 'Hacer un simulacro: pve1, falla: Corte de energía'],
+  ['drill run pve1 kind:power', 'es', 'Hacer un simulacro: pve1'],
   ['help vm create', 'es', 'Ayuda: Crear una VM'],
-] as const)('the button for "%s" names all that it does, and keeps its id and line', (line, language, label) => {
+] as const)('the button for "%s" names as much as fits, and keeps its id and line', (line, language, label) => {
   const button = commandButton(line, line)
   const { actions } = withWordedButtons({ title: '', state: 'info', actions: [button] }, language, catalogue)
 

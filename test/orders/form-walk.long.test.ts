@@ -37,7 +37,7 @@ afterAll(() => harness.close())
 
 /** Without any value these commands only report on the cluster, and never ask with a form. */
 const firstValues: Record<string, Values> = {
-  capacity: { cores: '1', disk: '32G' },
+  capacity: { count: '1' },
   'backup schedule': { at: '02:30' },
 }
 
@@ -98,7 +98,7 @@ async function tryPlan(order: Order): Promise<Plan | UserError> {
 /** Returns what a plan tells the user. Naming a template's own storage makes a full clone, which isn't compared. */
 function summarize(plan: Plan | UserError): unknown {
   if (plan instanceof UserError) return plan.code
-  if (plan.kind === 'answer') return plan.answer.title
+  if (plan.kind === 'answer') return [plan.answer.state, plan.answer.text, plan.answer.fields, plan.answer.table]
   return [plan.title, plan.fields.filter(({ name }) => !['Clone', 'Data to copy'].includes(name))]
 }
 

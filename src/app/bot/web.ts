@@ -49,7 +49,7 @@ export async function openWeb(parts: {
   readers: Readers
   /** The services for autocompletion and the side panel. */
   services: DispatchServices
-  forms?: DialogForms
+  forms: DialogForms
   inbox: Inbox
   ends: AuditedJobEnds
   deliver: (sender: ChatSender) => void

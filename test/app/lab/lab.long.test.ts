@@ -64,7 +64,7 @@ async function open(): Promise<Page> {
 }
 
 async function type(page: Page, line: string): Promise<void> {
-  const input = page.locator('[role=combobox]')
+  const input = page.locator('.entry')
   await input.fill(line)
   await input.press('Enter')
 }
@@ -86,7 +86,7 @@ test.runIf(hasBrowser && isWholeRun)('in Spanish: missing arguments open a form,
   await type(page, 'vm create')
   const name = page.getByLabel(/^Nombre/)
   await name.fill('formulario')
-  await page.getByRole('button', { name: 'Continuar' }).click()
+  await page.getByRole('button', { name: 'Crear VM' }).click()
   await page.getByRole('heading', { name: /VM \d+ \(formulario\) creada en pve/ }).waitFor()
   expect(complaints).toEqual([])
   await page.close()

@@ -184,11 +184,6 @@ export class PageFixture {
   }
 
   private mountApi(app: Hono): void {
-    app.get('/api/messages', (c) => {
-      const after = Number(c.req.query('after'))
-      const inChannel = [...this.messages.values()].filter((entry) => entry.channel === c.req.query('channel'))
-      return c.json({ messages: inChannel.filter((entry) => entry.seq > after) })
-    })
     app.get('/api/history', async (c) => {
       await this.gate
       const { channel, ...query } = requests.history.parse(c.req.query())

@@ -5,7 +5,7 @@
  */
 import type { Language } from '../../../core/language.ts'
 import type { FormField } from '../../../core/message.ts'
-import type { ApiError, ChatMessage, Completion, History, ListedChannel } from './wire.ts'
+import type { ApiError, Completion, History, ListedChannel } from './wire.ts'
 
 /** A failed request. If the server didn't respond, `status` is 0 and the error code is `unreachable`. */
 export class Fault extends Error {
@@ -26,10 +26,6 @@ export interface Speaker {
   language: Language
 }
 
-export function listMessages(channel: string, after: number): Promise<{ messages: ChatMessage[] }> {
-  return request(`/api/messages?${new URLSearchParams({ channel, after: String(after) })}`)
-}
-
 export function getHistory(channel: string, query: Record<string, string>): Promise<History> {
   return request(`/api/history?${new URLSearchParams({ channel, ...query })}`)
 }
@@ -38,7 +34,7 @@ export function listChannels(): Promise<{ channels: ListedChannel[] }> {
   return request('/api/channels')
 }
 
-export function streamUrl(channel: string, after = 0): string {
+export function streamUrl(channel: string, after: number): string {
   return relativeToPage(`/api/stream?${new URLSearchParams({ channel, after: String(after), heartbeat: 'event' })}`)
 }
 
