@@ -48,13 +48,11 @@ export const text = defineTexts({
 
 export const phrases: Phrases = {
   en: [
-    ['(|make) {guest} prefer {node}', 'first:{node}'],
-    ['keep {guest} on {node}', 'first:{node}'],
     ['(clear|fix|reset) the ha error of {guest}', 'state:disabled'],
     ['(remove|exclude) {guest} from {group}', 'from:{group} group:none'],
     ['(remove|exclude) {guest} from its group', 'group:none'],
   ],
-  es: [['que {guest} prefiera {node}', 'first:{node}']],
+  es: [],
   fillers: { en: 'keep, ha', es: 'siga, mantenla' },
 }
 

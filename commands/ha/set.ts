@@ -25,7 +25,7 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
-import { chooseCommandToSet } from '../../src/cluster/ha/exact-arguments.ts'
+import { chooseCommandToLeave } from '../../src/cluster/ha/exact-arguments.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { failbackArgument, groupArgument } from '../../src/cluster/ha/group-arguments.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
@@ -63,7 +63,7 @@ export default defineCommand({
   text,
   phrases,
   examples,
-  toExactArguments: chooseCommandToSet,
+  toExactArguments: chooseCommandToLeave,
   async plan(context) {
     const { args, proxmox, cluster, translate, strings, services, signal } = context
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])

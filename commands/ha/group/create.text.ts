@@ -35,8 +35,10 @@ export const phrases: Phrases = {
   en: [
     '(create|make a|new|add a|set up a|I need a) (ha group|ha rule|failover group)',
     '(create|make a|new|set up a|I need a) group',
+    ['(|make) {guest} prefer {node}', 'nodes:{node} guests:{guest}'],
+    ['keep {guest} on {node}', 'nodes:{node} guests:{guest}'],
   ],
-  es: ['crear un grupo de ha'],
+  es: ['crear un grupo de ha', ['que {guest} prefiera {node}', 'nodes:{node} guests:{guest}']],
   fillers: { en: 'use, put, nodes, across, spanning, covering, containing, include', es: 'tenga, formado' },
 }
 

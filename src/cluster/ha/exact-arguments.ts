@@ -63,13 +63,9 @@ export const chooseCommandToJoin: ToExactArguments = (values, { guests }) => {
 }
 
 /**
- * Handles "make db prefer pve1", which needs a group, and "take db out of office". If db isn't in that group, lists the
- * groups instead of removing it from another one.
+ * Handles "take db out of office". If db isn't in that group, lists the groups instead of removing it from another one.
  */
-export const chooseCommandToSet: ToExactArguments = (values, { inventory, guests: [guest] }) => {
-  if (values.first && values.guest)
-    return { path: 'ha group create', values: { nodes: values.first, guests: values.guest } }
-
+export const chooseCommandToLeave: ToExactArguments = (values, { inventory, guests: [guest] }) => {
   const group = inventory.groups?.find(({ name }) => name === values.from)
   const isElsewhere = guest && group && !group.sids.some((sid) => sid.endsWith(`:${guest.vmid}`))
   return isElsewhere ? { path: 'ha groups', values: {} } : { values }

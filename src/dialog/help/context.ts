@@ -63,7 +63,7 @@ export const poolLine = (
 
 /** Returns a comma-separated list of who has the role here, or "none". */
 export const holdersOf = (role: Role, { services, place, language }: HelpContext): string =>
-  services.access.whoMay(role, place).join(', ') || services.strings[language].common.none
+  services.access.joinNames(services.access.whoMay(role, place)) || services.strings[language].common.none
 
 /** Returns the aliases in the user's language, except `usedName`. Returns none on Discord. */
 export function otherNames(aliases: Aliases | undefined, usedName: string, context: HelpContext): string[] {

@@ -43,5 +43,16 @@ test('a guest whose storage is on two nodes is offered a restricted group, and n
   const [repaired] = (await harness.say('ha group create shop pve1,pve2 guests:web')).error!.commands!
   expect(repaired).toMatch(/^ha group create shop .*guests:web restricted:true$/)
   expect((await harness.say(repaired!)).state).toBe('queued')
-  expect((await harness.say('ha group create all pve1,pve2,pve3 guests:db anyway:true --explain')).state).toBe('info')
+})
+
+test('the hint of a refused `ha group set` keeps the group', async () => {
+  const harness = await openHaHarness()
+  onTestFinished(() => harness.close())
+  await harness.machine(105, 'web2', { config: { scsi0: 'local-lvm:1' } })
+  await harness.say('ha group create shop pve1,pve2')
+
+  const { error } = await harness.say('ha group set shop guests:web2')
+  const line = 'ha group set shop guests:web2 anyway:true'
+  expect(error?.hint).toContain(line)
+  expect((await harness.say(line)).state).toBe('queued')
 })

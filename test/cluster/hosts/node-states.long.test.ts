@@ -83,7 +83,8 @@ test.each([
     const reason = seconds === 0 ? 'did not answer in time' : 'does not answer'
     expect(card.table?.rows[0]?.[1]).toBe(`unknown: pve3 ${reason}`)
   }
-  expect((await harness.say('node status pve3')).table?.rows).toEqual([['web', 'unknown', '100']])
+  const nodeStatus = await harness.say('node status pve3')
+  expect([fieldOf(nodeStatus, 'Guests'), nodeStatus.table]).toEqual(['web', undefined])
   expect(fieldOf(await harness.say('status'), 'Guests')).toBe('2 of 3 running, 1 unknown')
 })
 

@@ -3,7 +3,7 @@
  *
  * The texts about what happens next and what to do are in `../prediction/outlook-texts.ts`.
  */
-import { defineTexts, defineTranslation } from '../../../core/language.ts'
+import { defineTranslation } from '../../../core/language.ts'
 
 export const reasonsEn = {
   // The cluster or HA as a whole.
@@ -255,28 +255,4 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'own-act': '{sentence}',
   'last-cancelled': '{user} canceló su última tarea: {type} en {node}.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
-})
-
-/** Replacements for the reasons above on a cluster that has HA groups instead of rules (before Proxmox VE 9). */
-export const groupReasonTexts = defineTexts({
-  en: {
-    'no-target-strict':
-      'Its node {node} failed, and group {rule} allows only {nodes} (restricted). None of them is available.',
-    'failback-off':
-      'Group {rule} prefers {home}, which is online, but its failback is off. To move it: ha migrate {vmid} {home}',
-    'favourite-away': 'It is on {node} because {away}, which group {rule} prefers, is not available.',
-    'on-favourite': 'It is on {node} because group {rule} prefers that node.',
-    'runs-as-wanted': 'HA keeps it running. No group prefers a node for it.',
-    pinned: 'The restricted group {rule} allows it only on {node}: if that node fails, HA does not recover it.',
-  },
-  es: {
-    'no-target-strict':
-      'Su nodo {node} falló, y el grupo {rule} solo permite {nodes} (restringido). Ninguno está disponible.',
-    'failback-off':
-      'El grupo {rule} prefiere {home}, que está en línea, pero su failback está desactivado. Para migrarla: ha migrate {vmid} {home}',
-    'favourite-away': 'Está en {node} porque {away}, que el grupo {rule} prefiere, no está disponible.',
-    'on-favourite': 'Está en {node} porque el grupo {rule} prefiere ese nodo.',
-    'runs-as-wanted': 'HA la mantiene en ejecución. Ningún grupo prefiere un nodo para ella.',
-    pinned: 'El grupo restringido {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
-  },
 })
