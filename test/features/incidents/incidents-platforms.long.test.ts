@@ -120,8 +120,8 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
     'ops',
   )
   expect(acked.message.actions?.map((action) => action.id)).toEqual([
+    'run.node.recover.pve1',
     'note',
-    'resolve',
     'run.page.handover',
     'run.incident.take',
   ])
