@@ -28,7 +28,7 @@ const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis'], run: [...vitest, '--project', 'quick'] },
   'test:long': { needs: ['redis', 'chromium'], optional: longTestPrograms, run: [...vitest, '--project', 'long'] },
-  bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
+  bench: { needs: ['redis', 'chromium'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis', 'chromium'], optional: proofPrograms, run: ['dist/test/proof/run.js'] },
   acceptance: { needs: ['redis'], run: ['dist/test/acceptance/run.js'] },
   pictures: { needs: ['redis', 'chromium'], run: ['dist/test/pictures/run.js'] },

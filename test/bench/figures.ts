@@ -3,7 +3,7 @@ export interface Figure {
   name: string
   /** Describes what was measured: from which moment to which, and on what setup. */
   what: string
-  unit: 'ms' | 'MB' | 'requests' | 'requests a second' | 'pages' | 'guests' | 'seconds'
+  unit: 'ms' | 'kB' | 'MB' | 'messages' | 'requests' | 'requests a second' | 'pages' | 'guests' | 'seconds'
   samples: number
   measured: Record<string, number>
   /** The baseline, which is usually a lower bound such as the same requests sent without Quorum. */

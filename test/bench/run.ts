@@ -38,6 +38,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'watch-diff': () => import('./watch-diff.ts'),
   'watch-latency': () => import('./watch-latency.ts'),
   'watch-size': () => import('./watch-size.ts'),
+  'web-history': () => import('./web-history.ts'),
 }
 
 const programs: Record<string, () => Promise<{ main(): void }>> = {
