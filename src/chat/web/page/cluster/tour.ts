@@ -8,6 +8,7 @@ import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { postAs, postMessage, toApiError } from '../api.ts'
 import { ErrorPart } from '../error-part.ts'
+import type { Channel } from '../hooks/use-channel.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
 import { findNewestStep } from '../newest-step.ts'
@@ -15,8 +16,8 @@ import { usePage } from '../page-context.ts'
 import { hrefOf } from '../route.ts'
 import type { Settings } from '../settings.ts'
 import type { Thread } from '../timeline.ts'
-import type { ApiError, Lab } from '../wire.ts'
-import { findTourProgress, isTestedNodeOff, type OpenStep } from './tour-progress.ts'
+import type { ApiError, ChatMessage, Lab } from '../wire.ts'
+import { findTourProgress, isTestedNodeOff, type OpenStep, type TourProgress } from './tour-progress.ts'
 import { type TourStep, testedNode } from './tour-steps.ts'
 
 /** The lab users that the tour needs. Only an admin may join a node, and nobody may approve their own drill. */
@@ -68,6 +69,7 @@ const stringsByLanguage = { en, es }
 interface TourProps {
   lab: Lab
   threads: readonly Thread[]
+  chat: Pick<Channel, 'from' | 'link'>
   settings: Settings
   change(settings: Partial<Settings>): void
 }
@@ -78,12 +80,13 @@ interface Prompt {
   button?: TourButtonProps
 }
 
-export function Tour({ lab, threads, settings, change }: TourProps): VNode | null {
+export function Tour(props: TourProps): VNode | null {
+  const { lab, threads, settings, change } = props
   const page = usePage()
   const { language, channel } = page
   const strings = stringsByLanguage[language]
   const messages = threads.map(({ card }) => card)
-  const progress = findTourProgress(messages, lab)
+  const progress = useProgress(messages, props)
   const isEnded = settings.tourEndedIn === lab.startedAt
 
   // Scroll to the buttons that the tour refers to. On a phone, they are at the end of a card taller than the screen.
@@ -148,6 +151,19 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
     <p aria-live="polite">${text}</p>
     ${button && html`<${TourButton} key=${`${button.command ?? button.label} ${messages.length}`} ...${button} isHighlighted=${isHighlighted} />`}
   </section>`
+}
+
+/** Returns the tour's progress, and stores it for a later visit that only loads the newest messages. */
+function useProgress(messages: ChatMessage[], { lab, chat, settings: { tourDone }, change }: TourProps): TourProgress {
+  const run = `${usePage().channel} ${lab.startedAt}`
+  const lacksMessages = chat.from !== undefined && Date.parse(chat.from) > lab.startedAt * 1000
+  const progress = findTourProgress(messages, lab, lacksMessages && tourDone?.run === run ? tourDone.stepCount : 0)
+
+  const stepCount = 'number' in progress ? progress.number - 1 : Number.MAX_SAFE_INTEGER
+  useEffect(() => {
+    if (chat.link === 'live' && messages.length > 0) change({ tourDone: { run, stepCount } })
+  }, [stepCount, chat.link])
+  return progress
 }
 
 interface TourButtonProps {
