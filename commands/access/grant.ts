@@ -72,7 +72,11 @@ export default defineCommand({
   text,
   phrases,
   examples,
-  checkValues: ({ args }) => void parseAccessPath(args.path),
+  checkValues({ args, services }) {
+    const path = parseAccessPath(args.path)
+    // The version only renames privileges, so any version tells whether the activity is valid.
+    if (args.may !== undefined) findWantedAccess(args.may, path, services.catalogue, Number.POSITIVE_INFINITY)
+  },
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { language } = caller
     const [facts, quorumTokens, resources, version] = await Promise.all([

@@ -30,7 +30,8 @@ export function suggestCorrections(error: UserError, typed: FoundCommand, catalo
     if (!corrected || !line || !isAccepted(line, catalogue)) return []
 
     const difference = { changed: { [corrected.name]: corrected.shown }, removed: [], isReplacement: true }
-    return [{ entry, line, values: corrected.values, difference, isComplete: true, opens: 'nothing', isGuess }]
+    const { values } = corrected
+    return [{ entry, written: line, line, values, difference, isComplete: true, opens: 'nothing', isGuess }]
   })
 }
 

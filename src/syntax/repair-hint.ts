@@ -47,6 +47,8 @@ export function toRefusedLine(
 /** A command suggested by a hint, which can be shown as a button. */
 export interface Suggestion {
   entry: Entry
+  /** The command line as it appears in the original hint. */
+  written: string
   /** The command line with the user's arguments merged in. */
   line: string
   /** The arguments of `line` that have real values rather than placeholders. */
@@ -203,7 +205,7 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const isComplete = hasSameArguments(filled, merged) && isAccepted(line, catalogue)
 
   const opens = chooseOpens({ entry, values: filled, isComplete, isCorrection }, refusal)
-  const suggestion: Suggestion = { entry, line, values: filled, isComplete, opens }
+  const suggestion: Suggestion = { entry, written, line, values: filled, isComplete, opens }
   if (!isCorrection) return suggestion
 
   const isSameCommand = entry.file === refusal.entry.file

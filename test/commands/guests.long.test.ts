@@ -308,7 +308,7 @@ describe('a decision holds only for what it was made on', () => {
     await underHa('vm:101', async () => {
       const { reply } = await harness.click(card.key, 'confirm')
       expect(reply?.error).toMatchObject({ code: 'under-ha', says: expect.stringContaining('db1') })
-      expect(reply?.title).toBe('vm delete db1')
+      expect(reply?.error?.says).toContain(reply?.title)
     })
   })
 

@@ -255,5 +255,5 @@ test('a guest whose bridge one node lacks is added to the typed group', async ()
   expect(site.enqueued.at(-1)?.values).toEqual({ guest: '105', group: 'shop', anyway: 'true' })
 
   const { actions } = await site.say('ha group set shop guests:dmz')
-  expect(actions?.map(({ line }) => line)).toHaveLength(1)
+  expect(actions?.map(({ line }) => line)).toEqual(['ha group set shop guests:dmz anyway:true'])
 })

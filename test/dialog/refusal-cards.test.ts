@@ -94,6 +94,12 @@ test('the answer to "Did you mean" is the main button, and runs the corrected li
   expect(harness.enqueued.at(-1)?.values).toEqual({ guest: 'app1', memory: '3G', cores: '2' })
 })
 
+test('the way around a warning keeps the group that was asked for', async () => {
+  const { error } = await say('ha group set ha-rule guests:db1')
+  expect(error?.hint).toContain('`ha group set ha-rule guests:db1 anyway:true`')
+  expect(error?.hint).not.toContain('ha add')
+})
+
 test('among equally likely corrections, none is the main button', async () => {
   const { actions = [] } = await say('vm migrate web1 pve9', 'es')
   expect(actions.map(({ label, style }) => [label, style])).toEqual([

@@ -9,6 +9,7 @@ import { listBlockLines } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { DispatchServices, Line } from '../../orders/events.ts'
+import { scheduleExpiry } from '../../orders/flow/expiry.ts'
 import { readOutcome } from '../../orders/waiting/order-outcome.ts'
 import { toRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
@@ -75,6 +76,7 @@ export async function askIfStillRunning(
       expiresAtMs: services.now() + services.decisionTimeoutMs,
     }
     const card = { key, target, language, onlyTo, block, message, stage: CardStage.waiting }
+    await scheduleExpiry(key, services)
     await services.outbox.put(thread === undefined ? card : { ...card, thread })
   }
 
@@ -94,7 +96,7 @@ function buildQuestion(
     state: 'waiting',
     text: `${says}\n${listBlockLines(lines.map(({ typed }) => typed.text))}`,
     actions: [
-      { id: 'confirm', label: runAgain },
+      { id: 'confirm', label: runAgain, style: 'primary' },
       { id: 'cancel', label: strings[language].actions.cancel },
     ],
   }

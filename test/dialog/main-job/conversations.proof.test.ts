@@ -27,7 +27,7 @@ function describeMiss({ turns, difference, outcome }: Played): string {
   const steps = turns.map(({ input, cards }) => {
     const { title = '', commands = [], error } = cards.at(-1) ?? {}
     const offered = commands.length > 0 ? ` {${commands.slice(0, 3).join('; ')}}` : ''
-    return `${input} → ${title}${error?.code && title === input ? ` (${error.code})` : ''}${offered}`
+    return `${input} → ${title}${error ? ` (${error.code})` : ''}${offered}`
   })
   const changed = Object.keys(difference).length > 0 ? ` ⇒ ${JSON.stringify(difference)}` : ''
   return `${outcome}: ${steps.join(' | ')}${changed}`

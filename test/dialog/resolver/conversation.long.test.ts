@@ -89,7 +89,7 @@ test('somebody without a role learns no name of the cluster', async () => {
   const cards = [await harness.say('web', 'stranger'), await harness.say('nothere', 'stranger')]
 
   expect(cards.map(({ error }) => error?.code)).toEqual(['unknown-command', 'unknown-command'])
-  expect((await harness.say('restart wbe', 'stranger')).title).toBe('vm reboot wbe')
+  expect((await harness.say('restart wbe', 'stranger')).request?.line).toBe('vm reboot wbe')
 })
 
 test('two commands that fit equally are both offered', async () => {

@@ -43,5 +43,5 @@ export function answeredLine(typed: string, card: Message): string {
   if (card.title === 'I answer you in English') return 'language en'
   if (/^(?:Command|Comando):/m.test(card.text ?? '') && shownCommand) return shownCommand
   if (card.kind || /^(?:unknown-command|left-over|bad-argument)/.test(card.error?.code ?? '')) return ''
-  return card.error ? card.title : typed
+  return (card.error && card.request?.line) ?? typed
 }
