@@ -190,5 +190,8 @@ test('after a failover, a guest with an agent answers again, and one without has
   expect(lab.incidents.map(({ affected }) => affected.map(({ name }) => name).sort())).toEqual([['db', 'web']])
   expect(lab.card().text).toMatch(/web answers again on pve\d \(downtime/)
   expect(lab.card().text).toMatch(/db has started on pve\d \(downtime/)
-  expect(lab.card().actions).toContainEqual({ id: 'run.vm.screen.101', label: 'Screen of db' })
+
+  // The card has room for the screen once it has no button to power the node on.
+  lab.incidents[0]!.manualPowerNodes = ['pve1']
+  expect(lab.card().actions?.filter(({ id }) => id.includes('screen'))).toMatchObject([{ label: 'Screen of db' }])
 })

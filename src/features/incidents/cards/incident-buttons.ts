@@ -40,11 +40,15 @@ const operators: ButtonUsers = { role: 'operator' }
 export function listCardButtons(incident: Incident, context: RenderContext, { hasLog }: { hasLog: boolean }): Action[] {
   // Put the UPS rule's Abort first, so that it can't move under the pointer during a double click on Acknowledge.
   const powerCutButtons = readPowerCutCard(incident, context)?.actions ?? []
-  const ownButtons = chooseButtons(incident, context, maxButtons - powerCutButtons.length).map(
-    ({ line: _line, style, ...button }): Action => (style ? { ...button, style } : button),
-  )
-  const buttons = [...powerCutButtons, ...ownButtons]
-  if (powerCutButtons.some(({ style }) => style)) for (const button of ownButtons) delete button.style
+  const isAbortHighlighted = powerCutButtons.some(({ style }) => style)
+  const buttons = [...powerCutButtons]
+  for (const { id, label, style, offeredTo } of chooseButtons(incident, context, maxButtons - buttons.length)) {
+    const button: Action = { id, label }
+    if (style && !isAbortHighlighted) button.style = style
+    // A direct message needs no condition, because it is only sent to someone who may respond.
+    if (!context.isReader) button.offeredTo = offeredTo
+    buttons.push(button)
+  }
 
   if (hasLog && buttons.length < maxButtons)
     buttons.push(commandButton(toShowLine(incident), context.strings.incidents.showLog))

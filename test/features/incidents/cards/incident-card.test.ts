@@ -183,6 +183,9 @@ describe('an open card', () => {
     ])
     expect(listButtons(cluster.only, 'web:ana')).toEqual(['Note', 'Resolve', 'Hand over'])
     expect(listButtons(cluster.only, 'web:luis')).toEqual(['Note', 'Resolve', 'Take over'])
+    // The reader of a direct message may only have a role in the cluster's channel, and must keep the buttons.
+    const alert = incidentCard(cluster.only, createRenderContext(strings, access, { ...context, identity: 'web:luis' }))
+    expect(alert.actions?.filter(({ offeredTo }) => offeredTo)).toEqual([])
 
     cluster.act(120, { kind: 'offer', by: 'web:ana', page: 'p1', to: 'luis', accounts: ['web:luis'] })
     expect(listButtons(cluster.only)).toEqual(['Note', 'Resolve', 'Hand over', 'Accept handover'])

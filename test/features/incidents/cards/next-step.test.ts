@@ -98,13 +98,19 @@ describe('once the node is back', () => {
   })
 })
 
-test.each([
-  [600, 10_000, 600],
-  [600, 100_000_000, 380],
-])('the button for %i guests from VMID %i is a valid command for %i', async (count, firstVmid, startedCount) => {
-  const guests = Array.from({ length: count }, (_, i) => ({ guest: `vm:${firstVmid + i}` }))
-  const [step] = listStartStep(guests, contextFor('es'))
-  expect(step?.label).toBe(`Iniciar ${startedCount} VM`)
-  // The cluster lacks these guests, which is only noticed after the line has been accepted.
-  expect((await harness.say(step!.line)).error?.code).toBe('unknown-vmids')
+test('one button starts 600 guests', async () => {
+  const guests = Array.from({ length: 600 }, (_, i) => ({ vmid: 10_000 + i, name: `lab-${i}` }))
+  for (const guest of guests) addGuest(harness.sim.cluster, { ...guest, node: 'pve1', state: 'stopped', keys: {} })
+  const sids = guests.map(({ vmid }) => ({ guest: `vm:${vmid}` }))
+  const [step] = listStartStep(sids, contextFor('es'))
+  expect(step?.label).toBe('Iniciar 600 VM')
+
+  await harness.say(step!.line, 'ana')
+  expect(harness.enqueued.at(-1)).toMatchObject({ payload: { guests } })
+})
+
+test('if the VMIDs are too long for one command, the button starts as many guests as fit, and says how many', () => {
+  const guests = Array.from({ length: 600 }, (_, i) => ({ guest: `vm:${100_000_000 + i}` }))
+  const [step] = listStartStep(guests, contextFor('en'))
+  expect(step).toMatchObject({ label: 'Start 380 VMs', line: expect.stringMatching(/,100000379$/) })
 })

@@ -185,7 +185,8 @@ describe('the incident of a power cut', () => {
     expect((await reads('mains', 100)).state).toBe('open')
 
     power.shutdowns.get('main')!.phase = 'started'
-    expect(incidentCard(await reads('mains'), readerIn('en'))).toMatchObject({ state: 'ok', actions: [] })
+    const { state, actions } = incidentCard(await reads('mains'), readerIn('en'))
+    expect([state, actions]).toEqual(['ok', undefined])
     expect(await list()).toMatchObject([{ state: 'resolved' }])
   })
 
