@@ -1070,7 +1070,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('.lab-reset').count()).toBe(0)
 
     fixture.lab = { ...demoLab(), startedAt: Date.now() / 1000 }
-    await page.getByText('Lab reset.').waitFor()
+    await page.getByText('The lab was reset').waitFor()
     const next = fixture.say(samples.queued)
     await page.locator(`.thread:has([data-id="${old}"]) + .lab-reset + .thread [data-id="${next}"]`).waitFor()
   })
