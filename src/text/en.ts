@@ -46,7 +46,6 @@ export const en = {
     resolve: 'Resolve',
     retry: 'Retry',
     log: 'Log',
-    'form.submit': 'Go on',
     'form.cancel': 'Cancel',
   },
   roles: { viewer: 'viewer', operator: 'operator', admin: 'admin' },

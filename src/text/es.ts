@@ -45,7 +45,6 @@ export const es = defineTranslation(en, {
     resolve: 'Resolver',
     retry: 'Reintentar',
     log: 'Registro',
-    'form.submit': 'Continuar',
     'form.cancel': 'Cancelar',
   },
   roles: { viewer: 'viewer (ver)', operator: 'operator (operar)', admin: 'admin (administrar)' },
