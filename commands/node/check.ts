@@ -155,9 +155,12 @@ function describeTopics(
     { text: strings.verdicts[verdict], tone: verdictTones[verdict] },
     groupNodesByText(own, describeResult, texts.all),
   ])
-  const advice = results.flatMap(({ name, minimum, optimal, own }): Field[] => {
+  const advice = results.flatMap(({ name, minimum, optimal, verdict, own }): Field[] => {
     const todo = groupNodesByText(own, describeAdvice, texts.all)
-    return todo === '' ? [] : [{ name, value: `${todo}\n${labels.wanted}: ${minimum} / ${optimal}` }]
+    if (todo === '') return []
+
+    const field = { name, value: `${todo}\n${labels.wanted}: ${minimum} / ${optimal}` }
+    return verdict === 'fail' ? [field] : [{ ...field, weight: 'detail' }]
   })
   return { table: tableOf([labels.topic, labels.result, labels.found], rows), advice }
 }

@@ -27,7 +27,7 @@ const nameInTitle = /(?<=^| )practice(?=$|[ :;,?])(?! cluster)/g
  * Matches `practice` in other text only if it follows "cluster" or "Proxmox" or is the entire text, because it may also
  * be the ordinary English word.
  */
-const nameInText = /^practice$|(?<=(?:[Cc]l[uú]ster|Proxmox) )practice(?![\w-])/g
+const nameInText = /^practice$|(?<=(?:[Cc]l[uú]ster:?|Proxmox) )practice(?![\w-])/g
 
 const shownNames: Record<Language, string> = { en: practiceCluster, es: 'práctica' }
 

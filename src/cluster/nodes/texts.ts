@@ -43,7 +43,7 @@ export const sameFound = {
 /** The English texts of the `node` commands. `found` and `todo` hold the results and advice of `node check`. */
 export const hostsEn = {
   topics,
-  labels: { topic: 'Check', result: 'Result', found: 'Found', wanted: 'Minimum / recommended', todo: 'What to do' },
+  labels: { topic: 'Check', result: 'Result', found: 'Found', wanted: 'Minimum / recommended' },
   all: 'all',
   rootPassword: "root's password of {host}",
   found: {
@@ -272,7 +272,6 @@ export const hostsEs = defineTranslation(hostsEn, {
     result: 'Resultado',
     found: 'Encontrado',
     wanted: 'Mínimo / recomendado',
-    todo: 'Qué hacer',
   },
   all: 'todos',
   rootPassword: 'la contraseña de root de {host}',

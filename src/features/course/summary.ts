@@ -9,7 +9,7 @@ import { interpolate, type Language } from '../../core/language.ts'
 import type { Field, Message, Table } from '../../core/message.ts'
 import { tableOf } from '../../core/table.ts'
 import type { Transcript } from './classroom/student.ts'
-import { averageGrades, gradeChallenge, markExam, sumEffort } from './grades.ts'
+import { averageGrades, gradeChallenge, markExam, points, sumEffort } from './grades.ts'
 import type { Lesson } from './lesson.ts'
 import { hasPassed, listRequired, resultOf } from './progress.ts'
 import { courseTexts } from './texts.ts'
@@ -38,7 +38,7 @@ export function summarizeProgress(
 
   return {
     text: [...paragraphs, ...advice].join('\n\n'),
-    fields: listTotals(progress, lessons, language),
+    fields: [...listTotals(progress, lessons, language), ...explainLostPoints(progress, lessons, language)],
     table: lessonsTable(progress, lessons, language),
   }
 }
@@ -52,16 +52,24 @@ function lessonsTable(progress: Transcript, lessons: readonly Lesson[], language
   }
 
   const rows = lessons.map((lesson, index) => {
-    const { challenge } = resultOf(progress, lesson)
-    const grade = gradeChallenge(challenge)
+    const grade = gradeChallenge(resultOf(progress, lesson).challenge)
     return [
       `${index + 1}. ${lesson.title[language]}`,
       describeState(lesson),
       grade === undefined ? '-' : { text: `${grade}/10`, tone: toneOfGrade(grade) },
-      explainChallenge(challenge, language) ?? '',
     ]
   })
-  return tableOf([texts.lesson, texts.guided, texts.grade, texts.result], rows)
+  return tableOf([texts.lesson, texts.guided, texts.grade], rows)
+}
+
+/** Explains each challenge that lacks points. As a column, the explanations would make the table too wide for a phone. */
+function explainLostPoints(progress: Transcript, lessons: readonly Lesson[], language: Language): Field[] {
+  return lessons.flatMap((lesson, index): Field[] => {
+    const { challenge } = resultOf(progress, lesson)
+    const value = explainChallenge(challenge, language)
+    if (value === undefined || gradeChallenge(challenge) === points.goal + points.question) return []
+    return [{ name: `${courseTexts[language].summary.grade} ${index + 1}`, value, weight: 'detail' }]
+  })
 }
 
 function listTotals(progress: Transcript, lessons: readonly Lesson[], language: Language): Field[] {

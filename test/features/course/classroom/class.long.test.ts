@@ -155,7 +155,7 @@ test.runIf(hasBrowser)('a student passes a lesson in the browser, and the teache
   expect(await readFile(await download.path(), 'utf8')).toMatch(/^\uFEFF"Student".*"'=1\+1".*"Ana","web:[\w-]+",1,/s)
   expect(await barriers(teacher)).toEqual([])
 
-  const incident = page.getByRole('navigation', { name: 'Incidentes abiertos' }).getByText('pve2 fuera de línea')
+  const incident = page.getByRole('navigation', { name: 'Incidentes' }).getByText('pve2 fuera de línea')
   await incident.waitFor()
   expect(await barriers(page)).toEqual([])
 
@@ -167,8 +167,10 @@ test.runIf(hasBrowser)('a student passes a lesson in the browser, and the teache
     await page.locator('.said', { hasText: line }).waitFor()
   }
   await page.locator('.replies').first().waitFor()
+  // These two cards are taller than the view, so the thread and the newest line can't both be in it.
   await type('aprender progreso')
-  await page.getByRole('heading', { name: 'lecciones aprobadas' }).waitFor()
+  await type('aprender empezar 1')
+  await page.locator('[data-lesson]').nth(1).waitFor()
 
   await teacher.getByRole('button', { name: 'Ana', exact: true }).click()
   const chat = teacher.getByRole('region', { name: 'Chat of Ana' })
@@ -204,10 +206,12 @@ test('after a restart the PINs hold, the cluster is as it was left, and a full c
 
 test('a crash keeps what the chat has called done, also while a node is booting', async () => {
   const student = await enter(hostileName, first.member.personalPin)
-  await student.post('classroom/lab/nodes/pve3', { network: 'up' })
+  await student.say('learn reset', ({ title }) => title.includes('back at the start'))
   await student.post('classroom/lab/nodes/pve3', { power: 'off' })
   await student.post('classroom/lab/nodes/pve3', { power: 'on' })
-  await student.say('vm set 9000 cores:3', ({ job, state }) => job && state === 'ok')
+  const isResult = ({ title, state }: Message) => title.includes('shop7') && !['queued', 'running'].includes(state)
+  const created = await student.say('vm create name:shop7 disk:8G node:pve2', isResult)
+  expect(created.state, visibleText(created)).toBe('ok')
 
   program.kill('SIGKILL')
   await once(program, 'exit')
@@ -217,7 +221,7 @@ test('a crash keeps what the chat has called done, also while a node is booting'
     const entered = await enter(hostileName, first.member.personalPin)
     return entered.status === 303 && entered
   }, 'the class to open')
-  expect(visibleText(await back.say('vm show 9000', ({ title }) => title.includes('9000')))).toContain('CPU: 3 cores')
+  expect(visibleText(await back.say('vm list', ({ table }) => table))).toContain('shop7')
   expect((await (await back.get('classroom/lab')).json()).nodes[2]).toMatchObject({ power: 'on', network: 'up' })
   await until(async () => (await (await back.get('classroom/lab')).json()).nodes[2].online, 'the boot to go on')
 })

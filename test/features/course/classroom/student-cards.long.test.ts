@@ -67,7 +67,7 @@ test("the exam's panel begins with its story, and neither it nor the cluster's n
 
   expect(lesson.task).toMatch(/^Son las dos de la mañana/)
   expect(lesson.explanation).toContain('`/pve estado`')
-  expect(await eva.say('cluster info')).not.toContain('practice')
+  for (const line of ['cluster info', 'estado', 'salud']) expect(await eva.say(line)).not.toContain('practice')
 })
 
 test.each([1, 2])("the clock of exam %i isn't ahead when the student gets the cluster", async (seed) => {

@@ -131,7 +131,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
       await question.getByRole('button', { name: letter, exact: true }).click()
       await findCard(page, 'Reto 1: 10 de 10').waitFor()
       await page.locator('.passed', { hasText: 'Aprobada' }).waitFor({ state: 'attached' })
-      await (await type(page, 'aprender progreso', 'lecciones aprobadas')).getByText('meta 7/7, pregunta 3/3').waitFor()
+      await (await type(page, 'aprender progreso', 'lecciones aprobadas')).getByText('10/10').waitFor()
       await expectReadable(page)
     },
   )

@@ -64,7 +64,8 @@ test('a challenge whose question is open has no grade, and is named as one that 
   const progress = { results: { l3: { ...gradedResult(0, 1), challenge } } }
   const { table, text, fields } = progressCard(progress, makeLessons(3), 'es')
 
-  expect(table!.rows[2]!.slice(2)).toEqual(['-', 'meta 5/7 (pistas: 1), pregunta aún sin responder'])
+  expect(table!.rows[2]![2]).toBe('-')
+  expect(fields!.at(-1)).toMatchObject({ name: 'Reto 3', value: 'meta 5/7 (pistas: 1), pregunta aún sin responder' })
   expect(fields![0]).toEqual({ name: 'Promedio actual', value: '–' })
   expect(text).toContain('Te falta hacer: reto 3.')
 })
@@ -77,8 +78,9 @@ describe('a student who has failed a challenge and the exam', () => {
   test('reads which part is passed, and where the exam is explained', () => {
     const { table, fields, text } = progressCard(progress, lessons)
 
-    expect(table!.columns).toEqual(['Lesson', 'Guided part', 'Challenge', 'Result'])
-    expect(table!.rows[0]!.slice(1)).toEqual(['✅ passed', '6/10', explanation])
+    expect(table!.columns).toEqual(['Lesson', 'Guided part', 'Challenge'])
+    expect(table!.rows[0]!.slice(1)).toEqual(['✅ passed', '6/10'])
+    expect(fields!.filter(({ weight }) => weight)).toEqual([{ name: 'Challenge 1', value: explanation, weight: 'detail' }])
     expect(table!.marks!.map((row) => row[2]!.tone)).toEqual(['warning', 'good'])
     expect(fields![3]).toEqual({ name: 'Exam', value: '0/10', tone: 'warning' })
     expect(text).toMatch(/pass mark is 7 of 10.*Exam: not passed.*`\/pve learn exam result`/s)
