@@ -95,11 +95,19 @@ async function tryPlan(order: Order): Promise<Plan | UserError> {
   }
 }
 
-/** Returns what a plan tells the user. Naming a template's own storage makes a full clone, which isn't compared. */
+/**
+ * The fields that differ although the values are the same. Naming a template's own storage makes a full clone, and
+ * `capacity` lists the size only if its title doesn't have all of it.
+ */
+const incidentalFields = ['Clone', 'Data to copy', 'Size']
+
+/** Returns what a plan tells the user. An answer's title is left out, because it may quote what was typed. */
 function summarize(plan: Plan | UserError): unknown {
   if (plan instanceof UserError) return plan.code
-  if (plan.kind === 'answer') return [plan.answer.state, plan.answer.text, plan.answer.fields, plan.answer.table]
-  return [plan.title, plan.fields.filter(({ name }) => !['Clone', 'Data to copy'].includes(name))]
+
+  const { fields = [] } = plan.kind === 'answer' ? plan.answer : plan
+  const compared = fields.filter(({ name }) => !incidentalFields.includes(name))
+  return plan.kind === 'answer' ? [plan.answer.text, plan.answer.table, compared] : [plan.title, compared]
 }
 
 /** Returns the value that a field's hint states as its default, unless the hint describes it in words. */

@@ -39,7 +39,7 @@ export function FormPart({ form, actions, faults = {}, clicks, getButtonClass }:
   const element = useRef<HTMLFormElement>(null)
   const findAction = (id: string) => actions.find((action) => action.id === id)
   const label = (id: string, fallback: string) => findAction(id)?.label ?? fallback
-  const draft = useFormDraft(form)
+  const draft = useFormDraft(form, findAction('form.submit')?.plan)
   const { fields, edits } = draft
   const isSent = clicks.isSent('form.submit') || clicks.isSent('form.cancel')
   // Focus the first invalid field whenever the set of invalid fields changes.

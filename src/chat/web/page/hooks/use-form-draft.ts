@@ -13,8 +13,8 @@ export type Values = Record<string, string>
 interface Draft {
   /** The values that the user has changed, including those of fields that no longer apply. */
   edits: Values
-  /** The fields for the newest values. Until the server has sent any, those of the card apply. */
-  fields?: FormField[] | undefined
+  /** The fields for the newest values. They only apply while the card still has the fields `cardFields`, as JSON. */
+  refreshed?: { fields: FormField[]; cardFields: string }
 }
 
 export interface FormDraft {
@@ -26,17 +26,23 @@ export interface FormDraft {
   forgetSecrets(): void
 }
 
-/** The drafts by form ID. */
+/** The drafts by form ID and plan. */
 const drafts = new Map<string, Draft>()
 
-export function useFormDraft(form: Form): FormDraft {
+/**
+ * Returns the draft of a card's form.
+ * @param plan the plan that the form confirms, if any. A confirmation by name must not inherit an earlier form's input.
+ */
+export function useFormDraft(form: Form, plan = ''): FormDraft {
+  const key = `${form.id} ${plan}`
+  const cardFields = JSON.stringify(form.fields)
   const { speaker } = usePage()
   const [, setRenderCount] = useState(0)
   const requestCount = useRef(0)
-  const read = (): Draft => drafts.get(form.id) ?? { edits: {} }
+  const read = (): Draft => drafts.get(key) ?? { edits: {} }
 
   function update(change: Partial<Draft>): void {
-    drafts.set(form.id, { ...read(), ...change })
+    drafts.set(key, { ...read(), ...change })
     setRenderCount((count) => count + 1)
   }
 
@@ -49,25 +55,15 @@ export function useFormDraft(form: Form): FormDraft {
     const onCard = Object.fromEntries(form.fields.flatMap(({ name, value }) => (value ? [[name, value]] : [])))
     const response = await readFormFields(speaker, form.id, { ...onCard, ...read().edits }).catch(toApiError)
     if (request === requestCount.current && 'fields' in response && Array.isArray(response.fields))
-      update({ fields: response.fields })
+      update({ refreshed: { fields: response.fields, cardFields } })
   }
-
-  // New fields on the card follow from a submission, so they are newer than any that we have requested.
-  const cardFields = JSON.stringify(form.fields)
-  const seenCardFields = useRef(cardFields)
-  useEffect(() => {
-    if (seenCardFields.current === cardFields) return
-    seenCardFields.current = cardFields
-    requestCount.current += 1
-    update({ fields: undefined })
-  }, [cardFields])
 
   const forgetSecrets = () => update({ edits: withoutSecrets(form, read().edits) })
   useEffect(() => forgetSecrets, [])
 
-  const { edits, fields = form.fields } = read()
+  const { edits, refreshed } = read()
   return {
-    fields,
+    fields: refreshed?.cardFields === cardFields ? refreshed.fields : form.fields,
     edits,
     edit: (name, value) => update({ edits: { ...read().edits, [name]: value } }),
     refresh: () => void refresh(),
