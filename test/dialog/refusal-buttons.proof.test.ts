@@ -223,16 +223,12 @@ test.each([
   expect(actions.map(({ id }) => opensForm(id))).toContain(false)
 })
 
-test('a refusal after a form keeps the values of the form', async () => {
+test('a refusal after a form leaves the form open with its values', async () => {
   const form = await say('vm create vlan:10 --explain', 'en')
   const values = { name: 'd3', template: 'debian-12-template', node: 'pve2', vlan: '20' }
-  const { reply } = await harness.click(form.key, 'form.submit', 'admin', values)
-  expect(read(reply!.actions![0]!.line!).values).toEqual({
-    ...values,
-    node: 'pve1',
-    storage: 'local-lvm',
-    explain: 'true',
-  })
+  const { message, reply } = await harness.click(form.key, 'form.submit', 'admin', values)
+  expect([reply, message.error?.code]).toEqual([undefined, expect.any(String)])
+  expect(message.form?.fields.find(({ name }) => name === 'vlan')?.value).toBe('20')
 })
 
 test('each rule for a hint names an error that exists', () => {
