@@ -81,7 +81,7 @@ export class ClassExam implements ExamControl {
     })
   }
 
-  /** Closes the exam, withdraws the notices that it counts, and hands in every graded attempt that is still in progress. */
+  /** Closes the exam, withdraws the notices that it counts, and hands in every graded attempt in progress. */
   async close(act: TeacherAct): Promise<ClosingResult> {
     saveExamState(this.#folder, 'closed')
 

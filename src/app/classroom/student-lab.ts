@@ -171,8 +171,8 @@ export class StudentLab {
   }
 
   /**
-   * Saves a snapshot of the cluster, unless a task is running. The snapshot is taken immediately, so it is safe to use the lab
-   * while the file is being written.
+   * Saves a snapshot of the cluster, unless a task is running. The snapshot is taken immediately, so it is safe to use
+   * the lab while the file is being written.
    */
   async saveIfPossible(): Promise<void> {
     if (this.isReplaced || !canSave(this.#sim.cluster)) return

@@ -62,7 +62,7 @@ function lessonsTable(progress: Transcript, lessons: readonly Lesson[], language
   return tableOf([texts.lesson, texts.guided, texts.grade], rows)
 }
 
-/** Explains each challenge that lacks points. As a column, the explanations would make the table too wide for a phone. */
+/** Explains each challenge that lacks points. A column for this would make the table too wide for a phone. */
 function explainLostPoints(progress: Transcript, lessons: readonly Lesson[], language: Language): Field[] {
   return lessons.flatMap((lesson, index): Field[] => {
     const { challenge } = resultOf(progress, lesson)

@@ -59,7 +59,7 @@ export const isStudent = ({ identity, isTeacher }: NewStudent): boolean => ident
 
 const generatedPrefix = 'web:student-'
 
-/** Returns the student's chat account, or `undefined` if their identity is a random one that means nothing to people. */
+/** Returns the student's chat account, or `undefined` if their identity is a generated one. */
 export const findAccount = ({ identity }: Pick<StudentRecord, 'identity'>): Identity | undefined =>
   identity.startsWith(generatedPrefix) ? undefined : identity
 
