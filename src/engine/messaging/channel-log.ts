@@ -272,7 +272,7 @@ export class ChannelLog {
     return this.#index.readOutline(channel)
   }
 
-  /** Returns `fallback` if the read fails while messages are held, so that those can tell the user about the failure. */
+  /** Returns `fallback` if the read fails while messages are held, because those tell the user about the failure. */
   #unlessFailing<T>(channel: string, read: Promise<T>, fallback: NoInfer<T>): Promise<T> {
     const hasHeld = this.#held.list().some((message) => message.channel === channel)
     return hasHeld ? bestEffort(read, 'the held messages say that Redis fails', fallback) : read
