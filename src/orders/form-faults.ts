@@ -2,7 +2,7 @@
  * Finds the field of a form that a refusal is about, so that the form can stay open and mark it.
  *
  * Few errors name their argument, because the same code refuses the values of several commands. For the others we look
- * at what the error quotes and suggests, and plan the order again with one value changed at a time. Planning only reads.
+ * at what the error quotes and suggests, and plan the order again with one value changed at a time.
  */
 import { UserError } from '../core/errors.ts'
 import type { Order } from '../core/order.ts'
