@@ -3,6 +3,7 @@
  * job again and run it. carry-out.ts queues it, and replan.ts updates it with a newer plan.
  */
 
+import { withoutSummarizedParts } from '../core/cards/plan-summary.ts'
 import type { JobPlan } from '../core/command.ts'
 import type { Field } from '../core/message.ts'
 import { jobIdOf, noNode, type Order, type OrderedJob, withoutOtherNodes } from '../core/order.ts'
@@ -84,7 +85,10 @@ export async function buildJob(
 }
 
 function listCardFields(order: Order, plan: JobPlan, services: DispatchServices, agreement?: Agreement): Field[] {
-  const fields = [...dueFields(order), ...planFields(plan, services.strings[order.language])]
+  // The card of a scheduled job keeps the whole plan, because users may read it again days later.
+  const isShort = agreement !== undefined && order.dueAtMs === undefined
+  const shownPlan = isShort ? withoutSummarizedParts(plan) : plan
+  const fields = [...dueFields(order), ...planFields(shownPlan, services.strings[order.language])]
   if (agreement) fields.push(agreementField(agreement, order, services))
   return fields
 }

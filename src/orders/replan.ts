@@ -11,7 +11,7 @@
  * derived from the order, so it is still only queued once.
  */
 
-import type { Summarized } from '../core/cards/plan-summary.ts'
+import { withoutSummarizedParts } from '../core/cards/plan-summary.ts'
 import { type Answer, approvalClasses, type ChangePlan, type JobPlan } from '../core/command.ts'
 import { type Order, type OrderedJob, withoutOtherNodes } from '../core/order.ts'
 import { takesLocalFile } from '../core/values/args.ts'
@@ -124,18 +124,6 @@ async function describeMissedPrecautions(job: OrderedJob, services: DispatchServ
   // A stop command cancels a backup that is in its way, so a cancellation is no reason to ask.
   const missed = precautions.filter(({ state, isSettled }) => !isSettled && state !== 'cancelled')
   return describeSetbacks(missed, job)
-}
-
-/**
- * Removes the warnings from a long plan (one with a summary) that the user has confirmed, and the details that the
- * summary replaces. On a phone they would push the job's progress off the screen.
- */
-function withoutSummarizedParts(plan: Summarized<JobPlan>): JobPlan {
-  const { summary } = plan
-  if (!summary) return plan
-
-  const fields = plan.fields.filter((field) => field.weight !== 'detail' || !summary.replacedFields.includes(field))
-  return { ...plan, fields, warnings: [] }
 }
 
 /** Returns the job's fields for the new plan, keeping the card field that says who confirmed or approved. */

@@ -47,5 +47,18 @@ export function describeSummary(
   return { text, fields: fields.filter((field) => !summary.replacedFields.includes(field)) }
 }
 
+/**
+ * Removes the warnings from a plan with a summary that the user has confirmed, and the fields that the summary
+ * replaces. On a phone they would push the job's progress off the screen.
+ */
+export function withoutSummarizedParts<Plan extends { fields: Field[]; warnings: Warning[] }>(
+  plan: Summarized<Plan>,
+): Plan {
+  const { summary } = plan
+  if (!summary) return plan
+
+  return { ...plan, fields: plan.fields.filter((field) => !summary.replacedFields.includes(field)), warnings: [] }
+}
+
 /** Removes guest IDs, because a summary refers to guests by name only: `web1 (vm:100)` becomes `web1`. */
 const withoutGuestIds = (text: string): string => text.replace(/ \((?:vm|ct):\d+\)/g, '')

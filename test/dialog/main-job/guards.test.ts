@@ -41,7 +41,7 @@ test('a question keeps its "not"', async () => {
 
 test('the offer of a drill names the guests without HA, and "ok" does not accept it', async () => {
   expect((await talk('run a drill on pve2')).text).toMatch(
-    /db1, mail have no HA and will be down.*No guest will fail over/,
+    /db1 and mail have no HA and will be down.*No guest will fail over/,
   )
   await talk('run a drill on pve2 / ok')
   expect(office.harness.enqueued).toEqual([])

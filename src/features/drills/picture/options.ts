@@ -48,10 +48,10 @@ const buildTitle = (text: string) => ({
   textStyle: { ...font, fontWeight: 'normal', width: width - 2 * titleMargin, overflow: 'truncate', lineHeight },
 })
 
-/** Builds an axis in seconds with up to five ticks, the last of which is at its end. */
+/** Builds an axis in seconds with up to six ticks, the last of which is at its end. */
 function buildSecondsAxis(name: string, highest: number) {
   const steps = [1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600, 900, 1800, 3600]
-  const interval = steps.find((step) => highest / step <= 4) ?? 7200
+  const interval = steps.find((step) => highest / step <= 5) ?? 7200
   return {
     type: 'value',
     min: 0,
