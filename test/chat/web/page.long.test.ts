@@ -809,7 +809,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await marked.getByRole('meter', { name: 'Memory' }).getAttribute('aria-valuenow')).toBe('96')
     const shapeOf = (name: string) => marked.getByRole('img', { name }).locator('path').getAttribute('d')
     expect(await shapeOf('fine')).not.toBe(await shapeOf('problem'))
-    expect(await marked.locator('.request').innerText()).toMatch(/^Requested by ana:\s+vm start db1$/)
+    expect(await marked.locator('.request').innerText()).toBe('Requested by ana')
 
     expect(await marked.innerText()).not.toContain('j-0123456789abcdef')
     await marked.getByRole('button', { name: 'j-0123' }).click()

@@ -44,9 +44,9 @@ export function Thread({ card, replies, isOpen }: ThreadOf & { isOpen: boolean }
   // Pass the thread's reply count to each reply too. The response to a click arrives in the same thread, and the
   // changed count re-enables the reply's buttons.
   const renderReply = (listed: ChatMessage) =>
-    html`<li key=${listed.id}><${Entry} listed=${listed} replies=${replies.length} /></li>`
+    html`<li key=${listed.id}><${Entry} listed=${listed} replies=${replies.length} isOpen=${isOpen} /></li>`
   return html`<li class="thread">
-    <${Entry} listed=${card} replies=${replies.length} />
+    <${Entry} listed=${card} replies=${replies.length} isOpen=${isOpen} />
     ${!showsAllReplies && html`<a class="all-replies" href=${hrefOf(channel, getThreadAddress(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
     ${visibleReplies.length > 0 && html`<ol class="replies">${visibleReplies.map(renderReply)}</ol>`}
   </li>`
@@ -59,11 +59,13 @@ interface EntryProps {
   listed: ChatMessage
   /** The number of replies in the thread. */
   replies: number
+  /** Whether the thread is shown on its own, rather than in its channel. */
+  isOpen: boolean
 }
 
-function Entry({ listed, replies }: EntryProps): VNode {
+function Entry({ listed, replies, isOpen }: EntryProps): VNode {
   return listed.author === 'quorum'
-    ? html`<${Card} listed=${listed} replies=${replies} />`
+    ? html`<${Card} listed=${listed} replies=${replies} isOpen=${isOpen} />`
     : html`<${UserMessage} listed=${listed} />`
 }
 
@@ -78,7 +80,7 @@ function UserMessage({ listed }: { listed: ChatMessage }): VNode {
 /** The states that get a visible label next to the title. The others only have an icon and a screen reader label. */
 const labelledStates: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'stale'])
 
-function Card({ listed, replies }: EntryProps): VNode {
+function Card({ listed, replies, isOpen }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
   const message = withoutFieldErrors(listed.message)
@@ -95,7 +97,7 @@ function Card({ listed, replies }: EntryProps): VNode {
     ${listed.onlyTo && html`<p class="marks">${strings.onlyYou}</p>`}
     <${CardBody} message=${message} />
     <${CardActions} listed=${listed} clicks=${clicks} />
-    <${Footer} message=${message} isReply=${listed.threadId !== undefined} />
+    <${Footer} message=${message} isReply=${listed.threadId !== undefined} isOpen=${isOpen} />
   </article>`
 }
 
@@ -176,8 +178,8 @@ function Picture({ image }: { image: { alt: string; url: string } }): VNode {
     : html`<p class="text">${image.alt}</p>`
 }
 
-/** Shows who requested the card and with which command, and the ID of its job or incident. */
-function Footer({ message, isReply }: { message: Message; isReply: boolean }): VNode | null {
+/** Shows who requested the card, and the ID of its job or incident. An open thread also shows the command. */
+function Footer({ message, isReply, isOpen }: { message: Message; isReply: boolean; isOpen: boolean }): VNode | null {
   const { strings, studentName } = usePage()
   const { request, state, job, incident } = message
   const isDone = state === 'ok' || state === 'info'
@@ -185,9 +187,10 @@ function Footer({ message, isReply }: { message: Message; isReply: boolean }): V
   const hasReference = !isReply && (incident || (job && !isDone))
   if (!request && !hasReference) return null
 
+  const command = request && isOpen && html`: <${Command} text=${request.line} />`
   const showCommand = incident ? `incident show ${incident}` : `job show ${job}`
   return html`<footer class="marks">
-    ${request && html`<span class="request">${strings.requestedBy(studentName ?? request.by)} <${Command} text=${request.line} /></span>`}
+    ${request && html`<span class="request">${strings.requestedBy(studentName ?? request.by)}${command}</span>`}
     ${hasReference && html`<span>${incident ? strings.incident : strings.job} <${Command} text=${showCommand} label=${incident ?? shortJobId(job!)} /></span>`}
   </footer>`
 }
