@@ -81,10 +81,10 @@ export const errorsEn = {
   },
   'ambiguous-guest': { says: 'Several guests are called "{given}": {vmids}.', hint: 'Use the VMID: {first}' },
   'unknown-node': { says: 'There is no node "{given}" in {cluster}. There are: {nodes}.', hint: 'node list' },
-  'node-offline': { says: 'Node {node} is offline.', hint: 'why {node}' },
+  'node-offline': { says: 'Node {node} is offline.', hint: 'node wake {node}' },
   'guest-node-offline': {
     says: 'Node {node} is offline, and {name} is on it.',
-    hint: 'If the node stays down: `node recover {node}`. For the cause: `why {node}`',
+    hint: 'Power it on: `node wake {node}`. If it stays down: `node recover {node}`',
   },
   'unknown-storage': { says: 'There is no storage "{given}" on {node}. There are: {storages}.', hint: 'storage list' },
   'list-hidden': {

@@ -74,7 +74,7 @@ export const errorsEs = defineTranslation(errorsEn, {
   'node-offline': 'El nodo {node} está fuera de línea.',
   'guest-node-offline': {
     says: 'El nodo {node} está fuera de línea, y {name} está en él.',
-    hint: 'Si el nodo no vuelve: `node recover {node}`. Para ver la causa: `why {node}`',
+    hint: 'Enciéndelo: `node wake {node}`. Si no vuelve: `node recover {node}`',
   },
   'unknown-storage': 'No hay ningún almacenamiento «{given}» en {node}. Hay: {storages}.',
   'list-hidden':

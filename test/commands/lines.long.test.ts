@@ -60,6 +60,7 @@ const outsideOfChat: Record<string, string[]> = {
     'src/features/power/start/texts.ts nooutKept',
   ],
   'no API repairs the SSH keys between nodes': ['migration-no-ssh'],
+  'Quorum does not add privileges to its own token': ['pool-privilege'],
   'only root may remove shared memory from a VM': ['migrate-shared-memory'],
   'Quorum does not manage CephFS': ['src/cluster/ceph/texts.ts pve-ceph-fs-'],
   'Quorum stops nothing on a layout of Ceph that it does not understand': ['src/cluster/ceph/texts.ts'],
