@@ -21,7 +21,6 @@ import { ChannelLog } from '../../engine/messaging/channel-log.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
-import { isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import type { ClassKeys } from '../classroom/admission.ts'
@@ -140,11 +139,9 @@ function createPorts({
     nameOf: (identity) => access.person(identity)?.name,
     insertPicture: (message) => runtime.pictures.insertInto(message),
     async chooseButtons({ message, audience, channel }, identity) {
-      // A student has every role in their own simulated cluster, whatever their role in the team.
-      const target = `web:${channel}`
-      if (identity === undefined || isCourseChannel(target)) return withOneHighlight(message)
+      if (identity === undefined) return withOneHighlight(message)
 
-      const reader = { identity, target, cluster: audience?.cluster }
+      const reader = { identity, target: `web:${channel}`, cluster: audience?.cluster }
       return withOneHighlight(await withUsableButtons(message, reader, services))
     },
     targetOf: async (card) => {

@@ -44,6 +44,9 @@ export function withStudentChannels(ports: WebPorts): WebPorts {
   return {
     ...ports,
     isProvided: (channel) => isPrivate(channel) || ports.isProvided(channel),
+    // A student has every role in their own simulated cluster, so no button is hidden there.
+    chooseButtons: async (stored, identity) =>
+      ports.chooseButtons?.(stored, isPrivate(stored.channel) ? undefined : identity) ?? stored.message,
     async standingIn(identity, channel) {
       if (!isPrivate(channel)) return ports.standingIn(identity, channel)
       return isOwnChannel(identity, channel) ? 'owner' : 'barred'
