@@ -309,7 +309,7 @@ describe('what cannot be read', () => {
     expect(linesOf(await health())).toEqual([expect.stringContaining('has no backup')])
   })
 
-  test('an offline node keeps its findings, with their date and without a button', async () => {
+  test('an offline node keeps its findings, with their date, and only has the buttons for the node', async () => {
     const { harness, sim, health } = await open()
     sim.nodes[2]!.repositories = { enterprise: true }
     await health()
@@ -317,10 +317,11 @@ describe('what cannot be read', () => {
     await sim.clock.advance(200)
     const card = await health()
     expect(linesOf(card)).toEqual([
+      expect.stringMatching(/^Check pve3: if it is off, power it on/),
       expect.stringContaining('As read on'),
       expect.stringContaining('(pve3): the node is offline'),
     ])
-    expect(card.actions).toEqual([])
+    expect(card.actions?.map(({ line }) => line)).toEqual(['node wake pve3', 'node recover pve3'])
   })
 
   test('a request that hangs does not hold up the report', async () => {
