@@ -149,7 +149,7 @@ async function addRosa(): Promise<void> {
 async function requestDeletion(requester: Browser, guest: string): Promise<Listed> {
   const card = await requester.type(`vm delete ${guest}`, /confirm/i)
   await requester.click(card, 'confirm')
-  return requester.seesOn(card, /Approve/)
+  return requester.seesOn(card, /still needed/)
 }
 
 test('a member begins one thing of every kind', async () => {
@@ -175,7 +175,8 @@ test('a member begins one thing of every kind', async () => {
 
   await luis.type('incident ack', /cknowledged/)
   begun.handover = await luis.type('page rosa handover:true', /^Handover to rosa: not accepted/)
-  begun.incident = await admin.sees(/\[Accept handover\]/)
+  begun.incident = await rosa.sees(/\[Accept handover\]/)
+  await admin.seesOn(begun.incident, /^(?!.*Accept handover)/s)
   begun.page = await rosa.type('page admin wake up', /^Paging admin/)
   await admin.type('oncall rotation luis rosa', /rotation/i)
   await admin.type('oncall swap luis rosa', /swapped/)
@@ -224,7 +225,9 @@ test('no card looks open any more', async () => {
   await admin.seesOn(begun.approval, /still needed: 2/)
   await admin.seesOn(begun.help, /^Request ended: rosa was removed/)
   await luis.seesOn(begun.handover, /^Handover to rosa ended/)
-  expect((await admin.seesOn(begun.incident, /^(?!.*Accept handover)/s)).message.incidentState).toBe('acknowledged')
+  const readIncidentCard = async () => (await cards.get(begun.incident.id))!.message
+  await until(async () => !visibleText(await readIncidentCard()).includes('Accept handover'), 'the offer to end')
+  expect((await readIncidentCard()).incidentState).toBe('acknowledged')
   expect(await readDirectMessage(begun.handover, 'web:rosa')).toMatchObject({ state: 'warning' })
   expect(await readDirectMessage(begun.page, 'web:admin')).toEqual({
     title: 'Page from rosa to admin ended: one of them was removed from the team',
