@@ -176,7 +176,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
       expect(changes).toEqual([expect.stringContaining('"power":"off"')])
 
       await show(page, 'Lección')
-      await page.locator('.panel').getByRole('button', { name: 'Entregar' }).click()
+      await page.locator('.panel').getByRole('button', { name: 'Entregar', exact: true }).click()
       await show(page, 'Chat')
       await page.getByRole('button', { name: 'Confirmar' }).click()
       await findCard(page, /Resultado del examen: [\d.,]+ de 10/)
