@@ -6,11 +6,11 @@
  */
 import { z } from 'zod'
 import { guestAgentPermission } from '../src/cluster/guests/network.ts'
-import { maxButtons, toStepButtons } from '../src/cluster/ha/prediction/dead-node-step.ts'
+import { toStepButtons } from '../src/cluster/ha/prediction/dead-node-step.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { answer, type CommonPlanContext, defineCommand } from '../src/core/command.ts'
 import { listAbsentNodes } from '../src/core/evidence/node-liveness.ts'
-import type { Message } from '../src/core/message.ts'
+import { type Message, maxButtons } from '../src/core/message.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'

@@ -45,6 +45,7 @@ export const selectionArgs = {
 export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>
 
 const defaultParallelCount = 5
+const maxFilterInTitle = 40
 
 const filters = ['tag', 'node', 'pool', 'vmids'] as const
 
@@ -165,9 +166,10 @@ export function planBulkJob<Name extends string = never>(
 
   // Use the node's own spelling, whatever case the user typed.
   const node = args.node && spellNodeName(selected.nodes, args.node)
-  // Truncate the filters to 60 characters for the title.
-  const shortFilter = filterText({ ...args, node }).replace(/^(.{60}).+/, '$1…')
-  const selectionTitle = interpolate(strings.guests.selected, { count: guests.length, filter: shortFilter })
+  // Leave filters that are too long, such as many VMIDs, out of the title. The field below it names the guests.
+  const filter = filterText({ ...args, node })
+  const template = filter.length > maxFilterInTitle ? strings.ha.outlook.guestCount : strings.guests.selected
+  const selectionTitle = interpolate(template, { count: guests.length, filter })
   const subject = guests.length === 1 ? guestTitle(guests[0]!) : selectionTitle
   const values = mergeValues<'guest', Name>({ guest: subject }, plan.values)
   const title = translate('title', values)

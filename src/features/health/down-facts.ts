@@ -179,7 +179,13 @@ async function readForecast(
     const isPredictable = ({ haState }: OutlookGuest): boolean => isDead || isManagedState(haState)
     const nodeGuests = outlookGuestsOfNode(ha.value, node, incidents).filter(isPredictable)
     const facts = { node, guests: nodeGuests, ...outlookCluster(ha.value) }
-    return groupByForecast(facts).map((group) => describeGroup(group, facts, context).sentence)
+    return groupByForecast(facts).map((group) => {
+      // The reply lists these guests anyway, so only count them if there are many.
+      const count = group.guests.length
+      const isCounted = group.forecast === 'needsNode' && count > 2
+      const names = isCounted ? interpolate(context.strings.ha.outlook.guestCount, { count }) : undefined
+      return describeGroup(group, facts, context, names).sentence
+    })
   })
   return sentences.join(' ')
 }

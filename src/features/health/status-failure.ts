@@ -6,11 +6,11 @@
  * Every line with a warning or an unknown value is kept.
  */
 
-import { maxButtons, toStepButtons } from '../../cluster/ha/prediction/dead-node-step.ts'
+import { toStepButtons } from '../../cluster/ha/prediction/dead-node-step.ts'
 import { joinFewNames } from '../../core/cards/name-list.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
-import { type Action, type Field, type Message, optionalField } from '../../core/message.ts'
+import { type Action, type Field, type Message, maxButtons, optionalField } from '../../core/message.ts'
 import type { Guest, Node } from '../../proxmox/port.ts'
 import { guestsStillDown } from '../incidents/affected.ts'
 import { countGuests, getGuestName } from '../incidents/cards/guest-sentences.ts'
@@ -18,6 +18,7 @@ import { wholeIncidentCard } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import { describeSituation } from '../incidents/cards/incident-situation.ts'
 import { withAck } from '../incidents/cards/incident-title.ts'
+import { isScreenStep } from '../incidents/cards/screen-buttons.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerCut } from '../incidents/power-cut.ts'
 import type { DeadNodeAdvice } from './dead-nodes.ts'
@@ -132,7 +133,9 @@ function listActions(
 ): Action[] {
   const acknowledge =
     incident?.state === 'open' ? [{ line: `incident ack ${incident.id}`, label: strings.actions.ack }] : []
-  const incidentSteps = incident ? describeSituation(incident, context).commands : []
+  const incidentSteps = incident
+    ? describeSituation(incident, context).commands.filter((step) => !isScreenStep(step))
+    : []
   const stepsByLine = new Map([...acknowledge, ...nodeSteps, ...incidentSteps].map((step) => [step.line, step]))
   const details = { line: incident ? `incident show ${incident.id}` : 'node list', label: translate('details') }
   return toStepButtons([...[...stepsByLine.values()].slice(0, maxButtons - 1), details])

@@ -338,8 +338,9 @@ export const incidentsEn = {
   withDowntime: '{guest} (downtime {down})',
   startsAtBoot: [
     '{guests} starts now only if it is set to start at boot.',
-    '{guests} start now only if they are set to start at boot.',
+    'Guests without HA start now only if they are set to start at boot.',
   ],
+  reassigned: ['HA has assigned {guests} to another node.', 'HA has assigned {guests} to other nodes.'],
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
   stillBooting: '{node} is still booting.',
   waitForBoot: 'Wait until the boot has ended: this card then offers to start what is still stopped.',
@@ -725,8 +726,9 @@ export const incidentsEs = defineTranslation(incidentsEn, {
   withDowntime: '{guest} (caída de {down})',
   startsAtBoot: [
     '{guests} inicia ahora solo si tiene activado el inicio con el nodo.',
-    '{guests} inician ahora solo si tienen activado el inicio con el nodo.',
+    'Los guests sin HA inician ahora solo si tienen activado el inicio con el nodo.',
   ],
+  reassigned: ['HA asignó {guests} a otro nodo.', 'HA asignó {guests} a otros nodos.'],
   failingBack: 'HA puede devolver guests a {node} en menos de 2 minutos.',
   stillBooting: '{node} todavía está arrancando.',
   waitForBoot: 'Espera a que termine el arranque: esta tarjeta ofrecerá iniciar lo que siga detenido.',

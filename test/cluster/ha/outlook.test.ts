@@ -95,8 +95,8 @@ const cases: Case[] = [
     when: 'the node is back, and guests without HA are stopped',
     facts: { node: online, guests: [web1, { ...db1, running: false }, { ...cache1, running: false }] },
     broken: 'db1 and cache1 are not running.',
-    next: 'Nothing starts db1 and cache1 automatically.',
-    action: 'Start db1 and cache1.',
+    next: '',
+    action: 'Start the stopped guests: nothing does so automatically.',
     commands: ['vm start 101', 'ct start 102'],
   },
   {

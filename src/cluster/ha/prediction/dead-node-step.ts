@@ -4,7 +4,7 @@
  */
 import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
-import { type Action, commandButton } from '../../../core/message.ts'
+import { type Action, commandButton, maxButtons } from '../../../core/message.ts'
 import type { Template } from '../../../core/placeholders.ts'
 
 /** In each pair, the first text is for one node and the second for several. */
@@ -41,7 +41,7 @@ const texts = defineTexts({
       'Usa los botones de encendido o los BMC de {nodes}: no se les conoce Wake-on-LAN ni dispositivo de encendido.',
     ],
     wakeButton: 'Encender {node}',
-    recoverButton: 'Si {node} no vuelve',
+    recoverButton: 'Si {node} sigue caído',
   },
 })
 
@@ -60,9 +60,6 @@ export interface Step {
   line: string
   label: string
 }
-
-/** The most buttons that a card has. */
-export const maxButtons = 4
 
 /** Returns a button for each of the first steps, and highlights the first. */
 export function toStepButtons(steps: readonly Step[]): Action[] {

@@ -71,6 +71,13 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
   }
 
   for (const group of groups) {
+    commands.push(...listCommands(group))
+    // `broken` names the stopped guests, so one sentence is enough for all of them.
+    if (group.forecast === 'needsStart' && group.guests.length > 1) {
+      actions.push(texts.startStopped)
+      continue
+    }
+
     // `broken` already names these guests, so don't repeat a long list twice more.
     const count = group.guests.length
     const isNamed = groups.length === 1 && count > maxNamesInSentence
@@ -80,7 +87,6 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
     // The advice for `frozen` is to power the node on, which makes no sense if it's on but cut off from the cluster.
     const advisesPowerOn = group.forecast === 'frozen'
     if (action !== undefined && !(advisesPowerOn && node.isCutOff)) actions.push(action)
-    commands.push(...listCommands(group))
   }
 
   return {

@@ -64,7 +64,7 @@ export function adviseOnDownGuests(
   const troubleAdvice = troubled[0] ? adviseOnGuest(troubled[0], context) : ''
   const nodeAdvice = nodeOutlooks.map(({ action }) => action).filter((action) => action !== nothingToDo)
   const tokenAdvice = incident.hiddenGuests && nodeAdvice.length === 0 ? checkToken : ''
-  const advice = joinSentences([troubleAdvice, ...nodeAdvice, tokenAdvice])
+  const advice = joinSentences([troubleAdvice, ...new Set(nodeAdvice), tokenAdvice])
   // If there is no specific advice, fall back to waiting for the boot, then to `why`, and then to "nothing to do".
   if (advice !== '') return advice
 

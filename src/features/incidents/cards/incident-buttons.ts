@@ -5,14 +5,24 @@
  * `incident note`. In a channel the four are shared by all readers. If the card has one reader, such as a direct
  * message, we first drop the buttons that are meant for others.
  */
-import { maxButtons, type Step } from '../../../cluster/ha/prediction/dead-node-step.ts'
-import { type Action, type ActionId, type ButtonUsers, commandButton, runAction } from '../../../core/message.ts'
+import type { Step } from '../../../cluster/ha/prediction/dead-node-step.ts'
+import {
+  type Action,
+  type ActionId,
+  type ButtonUsers,
+  commandButton,
+  maxButtons,
+  runAction,
+} from '../../../core/message.ts'
+import { guestsStillDown } from '../affected.ts'
 import { suggestFailback } from '../failback/displaced-guests.ts'
 import { findPendingHandover } from '../handover.ts'
 import { type Incident, isActive } from '../incidents.ts'
+import { isNodeOrClusterFailure } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
 import type { RenderContext } from './incident-lines.ts'
 import { describeSituation } from './incident-situation.ts'
+import { isScreenStep } from './screen-buttons.ts'
 
 export const takeOverAction = runAction('incident take')
 export const handOverAction = runAction('page handover')
@@ -69,7 +79,7 @@ export function listCommandButtons(
   })
 }
 
-/** Returns the `count` most important buttons in the order in which they are shown, and highlights one. */
+/** Returns the `count` most important buttons in the order in which they are shown, with at most one highlighted. */
 function chooseButtons(incident: Incident, context: RenderContext, count: number): IncidentButton[] {
   if (incident.state === 'resolved') return listResolvedButtons(incident, context)
 
@@ -92,8 +102,8 @@ function chooseButtons(incident: Incident, context: RenderContext, count: number
   const dueResolve = awaitsResolve(incident) ? [resolve] : []
 
   // A guest's screen is only a look at it, so it doesn't take the place of Note.
-  const { screens = [], remedies = [] } = Object.groupBy(steps.slice(1), ({ line }) =>
-    line.startsWith('vm screen ') ? 'screens' : 'remedies',
+  const { screens = [], remedies = [] } = Object.groupBy(steps.slice(1), (step) =>
+    isScreenStep(step) ? 'screens' : 'remedies',
   )
 
   const ranked = [acknowledge, steps.slice(0, 1), dueResolve, ownership, remedies, note, screens, resolve].flat()
@@ -101,7 +111,12 @@ function chooseButtons(incident: Incident, context: RenderContext, count: number
   // Put the ownership buttons last. If "Take over" were where Acknowledge was, a colleague who clicks Acknowledge a
   // moment too late would take over the incident.
   const shown = [...acknowledge, ...steps, note, resolve, ...ownership].filter((button) => chosen.includes(button))
-  const highlighted = [...acknowledge, ...steps, ...dueResolve, ...shown][0]
+  // Only highlight what the card advises. After a node failure a screen is only on offer, and while guests are down,
+  // Resolve would give up on them.
+  const advisedSteps = isNodeOrClusterFailure(incident) ? steps.filter((step) => !isScreenStep(step)) : steps
+  const advisedResolve = guestsStillDown(incident).length === 0 ? dueResolve : []
+  const acceptance = ownership.filter((button) => button.id === acceptHandoverAction)
+  const [highlighted] = [...acknowledge, ...advisedSteps, ...advisedResolve, ...acceptance]
   return shown.map((button) => (button === highlighted ? { ...button, style: 'primary' } : button))
 }
 

@@ -82,7 +82,10 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
       }
 
       const isOffered = command === undefined || offeredCommand !== undefined
-      if (!isOffered || isDoubleClickOnNextButton(incident, click, services.oncall.now())) {
+      const text = values?.[noteField]?.trim()
+      // A note that has been written is no accident, however soon it follows the acknowledgement.
+      const isAccident = !text && isDoubleClickOnNextButton(incident, click, services.oncall.now())
+      if (!isOffered || isAccident) {
         throw new UserError('card-changed', { incident: id })
       }
 
@@ -90,7 +93,6 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
       if (action === takeOverAction) return change({ kind: 'take' })
       if (action === handOverAction) return executeLine(toHandoverLine(incident), click, locale, services)
       if (action === acceptHandoverAction) return change({ kind: 'accept', page: incident.handover?.page ?? '' })
-      const text = values?.[noteField]?.trim()
       switch (action) {
         case 'ack':
           return change({ kind: 'ack' })

@@ -149,6 +149,8 @@ function describeGuestsWithQuorum(
 
   const downGuests = groupDownGuests(incident, offlineNames)
   const outlooks = describeNodes(offline, downGuests.waiting, incident, context)
+  // HA has recovered these guests, but their new node hasn't reported on them yet.
+  const reassigned = downGuests.unexplained.filter(({ haState, node, from }) => haState && node !== from)
   const guestsToStart = outlooks.flatMap((outlook) => outlook.guestsToStart)
   return {
     broken: joinSentences([
@@ -158,6 +160,7 @@ function describeGuestsWithQuorum(
     next: joinSentences([
       ...bootingNames.map((node) => interpolate(incidents.stillBooting, { node })),
       ...outlooks.map(({ next }) => next),
+      formatGuestSentence(incidents.reassigned, reassigned, context),
       formatGuestSentence(incidents.startsAtBoot, downGuests.starting, context),
     ]),
     action: adviseOnDownGuests(downGuests, outlooks, incident, context),

@@ -11,6 +11,8 @@ const texts = defineTexts({
 
 const maxScreens = 3
 
+export const isScreenStep = ({ line }: { line: string }): boolean => line.startsWith('vm screen ')
+
 /**
  * Returns a `vm screen` button for each of the first few VMs. Containers have no screen, so they are skipped.
  *

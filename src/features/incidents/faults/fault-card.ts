@@ -13,7 +13,7 @@
 import { percentOf } from '../../../core/cards/marks.ts'
 import { joinFewNames, joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
-import { commandButton, lineOfAction } from '../../../core/message.ts'
+import { commandButton, lineOfAction, maxButtons } from '../../../core/message.ts'
 import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest-sentences.ts'
@@ -40,7 +40,6 @@ import { describeMoment, formatSpan } from './time-ranges.ts'
 import { dependsOnGuest, escalationSeverity } from './urgency.ts'
 
 const maxCauses = 3
-const maxButtons = 4
 const maxLogLines = 6
 const maxDowntimes = 3
 

@@ -66,8 +66,7 @@ const en = {
   vanished:
     '{survivor} lost contact with it ({at}), without notice. A power cut, a crash and a network fault all look like that.',
   announced: '{survivor} saw it leave the cluster in an orderly way ({at}), as it does in a shutdown.',
-  unknownYet: 'Unknown so far.',
-  logLater: 'Its own log can be read when it is back: ask again then.',
+  unknownYet: 'The cause is unknown so far.',
 } as const
 
 const texts = defineTexts({
@@ -98,8 +97,7 @@ const texts = defineTexts({
     vanished:
       '{survivor} perdió el contacto con él ({at}), sin aviso. Un corte de energía, un cuelgue y una falla de red se ven igual.',
     announced: '{survivor} lo vio salir del clúster de forma ordenada ({at}), como ocurre en un apagado.',
-    unknownYet: 'Desconocida por ahora.',
-    logLater: 'Su propio registro se puede leer cuando vuelva: pregunta otra vez entonces.',
+    unknownYet: 'La causa se desconoce por ahora.',
   },
 })
 
@@ -223,7 +221,10 @@ function describeNode(
     node.offlineSeconds === undefined
       ? interpolate(strings.offline, { node: name })
       : interpolate(strings.offlineFor, { node: name, time: formatDuration(node.offlineSeconds) })
-  const fields = [...outlookFields(outlook, context.strings), ...incidentFields]
+  // The node's incident only adds something if Quorum didn't see the failure begin.
+  const isUnseen = incidents.some((incident) => incident.node === name && describeUnseenBeginning(incident, context))
+  const fields = outlookFields(outlook, context.strings)
+  if (isUnseen) fields.push(...incidentFields)
   if (history.deniedToken !== undefined) fields.push(...describeMissingPrivilege(history.deniedToken, context.language))
 
   const survivor = history.departure?.evidence[0]?.node
@@ -299,12 +300,10 @@ function describeSilent(
 /** Describes what the other nodes' logs say about how an offline node left. */
 function describeDeparture({ departure }: Extract<NodeHistory, { state: 'down' }>, context: RenderContext): string {
   const strings = texts[context.language]
-  const departureText = departure
+  return departure
     ? interpolate(strings[departure.manner], {
         survivor: departure.evidence[0]?.node ?? context.strings.common.unknown,
         at: timestampMarkup(departure.atSeconds * 1000, context),
       })
     : strings.unknownYet
-
-  return `${departureText} ${strings.logLater}`
 }

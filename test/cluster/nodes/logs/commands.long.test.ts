@@ -130,7 +130,7 @@ describe('why NODE', () => {
     await site.pass(60)
 
     const down = await site.harness.say('why did pve3 crash')
-    expect(down.text).toMatch(/^pve1 lost contact with it .* can be read when it is back/)
+    expect(down.text).toMatch(/^pve1 lost contact with it .*, without notice/)
     const { reply: survivorLog } = await site.harness.click(down.key, down.actions!.at(-1)!.id)
     expect(survivorLog?.log?.join('\n')).toContain('failed: 3')
 

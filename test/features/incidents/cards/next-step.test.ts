@@ -72,14 +72,23 @@ describe('while the node is dead', () => {
   })
 
   test('`down` says that guests without HA stay down', async () => {
-    expect(visibleText(await harness.say('down'))).toMatch(/ more are not managed by HA and stay down\./)
+    expect(visibleText(await harness.say('down'))).toMatch(/60 guests are not managed by HA and stay down\./)
   })
 })
 
 describe('once the node is back', () => {
+  const highlighted = new Set<string>()
   beforeAll(async () => {
+    lab.afterPoll = () => {
+      for (const label of listHighlighted(lab.card())) highlighted.add(label)
+    }
     lab.apply('powerOn', 'pve2')
     await lab.pass(240)
+  })
+
+  test('the card has never highlighted a screen or Resolve while it waited for the boot', () => {
+    expect([...highlighted].join()).not.toMatch(/Screen|Resolve/)
+    expect(highlighted).toContain('Start 60 guests')
   })
 
   test('one button starts all its stopped VMs and containers', async () => {
@@ -106,7 +115,7 @@ test('one button starts 600 guests', async () => {
   expect(step?.label).toBe('Iniciar 600 VM')
 
   await harness.say(step!.line, 'ana')
-  expect(harness.enqueued.at(-1)).toMatchObject({ payload: { guests } })
+  expect(harness.enqueued.at(-1)).toMatchObject({ payload: { guests, title: 'Iniciar 600 guests' } })
 })
 
 test('if the VMIDs are too long for one command, the button starts as many guests as fit, and says how many', () => {
