@@ -25,7 +25,7 @@ const causeSynonyms: Record<Cause, RegExp> = {
   locked: /^(?:lock|bloqueo)$/,
   unplugged: /^(?:disconnected|no network|(?:red )?desconectad[oa])$/,
   'no-ha': /^(?:(?:without|not in) ha|no tiene ha|fuera de ha)$/,
-  rule: /^(?:(?:strict|ha) rule|regla (?:estricta|de ha))$/,
+  rule: /^(?:(?:strict|ha) rule|regla (?:estricta|de ha)|restricted(?: group)?|(?:grupo )?restringido)$/,
   iso: /^(?:local iso|iso local|imagen iso(?: local)?|iso image)$/,
   'local-disk': /^(?:local storage|almacenamiento local)$/,
 }

@@ -22,7 +22,7 @@ explanation:
     - **locked**: a task left its lock. `vm unlock VM`
     - **unplugged**: it runs without network. `vm nic set VM connected:true`
     - **no-ha**: outside HA, or disabled there. `ha add VM` or `ha set VM state:started`
-    - **rule**: a strict rule allows one node only. `ha group set RULE restricted:false`
+    - **rule**: a restricted group allows one node only. `ha group set GROUP restricted:false`
     - **iso**: a local ISO image. `vm cdrom VM eject`
     - **local-disk**: a disk that only its node has. `vm disk move VM scsi0 Storage`
   es: |
@@ -44,7 +44,7 @@ explanation:
     - **bloqueada**: una tarea dejó su bloqueo. `vm desbloquear VM`
     - **sin-red**: funciona, pero desconectada. `vm nic cambiar VM conectada:sí`
     - **sin-ha**: fuera de HA, o desactivada ahí. `ha agregar VM` o `ha ajustar VM estado:iniciada`
-    - **regla**: una regla estricta solo permite un nodo. `ha grupo ajustar REGLA restringido:no`
+    - **regla**: un grupo restringido solo permite un nodo. `ha grupo ajustar GRUPO restringido:no`
     - **iso**: una imagen ISO local. `vm cdrom VM expulsar`
     - **disco-local**: un disco que solo tiene su nodo. `vm disco mover VM scsi0 Storage`
 
@@ -72,8 +72,8 @@ goal:
   en: all four VMs run, connected and unlocked, db1 can fail over, and NASAccess and all Ceph disks work.
   es: que las cuatro VM funcionen, con red y sin bloqueo, que db1 pueda hacer failover y que NASAccess y los discos de Ceph sirvan.
 steps:
-  - en: 'Find a lock and a strict rule, and repair them: `/pve health`. Backups and repositories can wait.'
-    es: 'Encuentra un bloqueo y una regla estricta, y repáralos: `/pve salud`. Los respaldos y repositorios pueden esperar.'
+  - en: 'Find a lock and a restricted group, and repair them: `/pve health`. Backups and repositories can wait.'
+    es: 'Encuentra un bloqueo y un grupo restringido, y repáralos: `/pve salud`. Los respaldos y repositorios pueden esperar.'
   - en: 'web1 does not answer. Look, and repair it: `/pve vm screen web1`, `/pve why web1`'
     es: 'web1 no responde. Mira y repárala: `/pve vm pantalla web1`, `/pve porqué web1`'
   - en: 'No mail arrives, and `health` does not say why: `/pve vm screen mail1`, `/pve why mail1`'

@@ -141,8 +141,9 @@ async function checkHa(chat: ExamChat, { criticalNames }: Expectations): Promise
     await waitFor(chat, `vm ver ${name}`, (card) => /Estado\W+en ejecución/.test(card))
   }
 
-  const [, rule, vmid] = /^(\S+)\W+solo en .*\(vm:(\d+)\)/m.exec(await chat.say('ha reglas')) ?? []
-  if (rule) await reportAndRepair(chat, `regla ${vmid}`, `ha grupo ajustar ${rule} restringido:no`)
+  // The third column says whether a group is restricted.
+  const [, group] = /^(\S+)\t[^\t]+\tsí\t/m.exec(await chat.say('ha grupo listar')) ?? []
+  if (group) await reportAndRepair(chat, `grupo restringido ${group}`, `ha grupo ajustar ${group} restringido:no`)
 }
 
 /**

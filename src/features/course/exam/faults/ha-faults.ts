@@ -81,12 +81,12 @@ export const haFaults = {
     text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
-        cause: 'The strict rule {rule} allowed {subject} on {node} only, so HA would not have moved it.',
+        cause: 'The restricted group {rule} allowed {subject} on {node} only, so HA would not have moved it.',
         repair: '`/pve ha group set {rule} restricted:false`',
       },
       es: {
         hint: '¿Sobreviviría {subject} a la pérdida de su nodo? Prueba `/pve impact {node}`.',
-        cause: 'La regla estricta {rule} solo permitía {subject} en {node}, así que HA no la habría movido.',
+        cause: 'El grupo restringido {rule} solo permitía {subject} en {node}, así que HA no la habría movido.',
         repair: '`/pve ha group set {rule} restricted:false`',
       },
     }),
