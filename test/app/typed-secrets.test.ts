@@ -84,7 +84,7 @@ test('a download gets the whole URL, and its card shows the URL without credenti
   const card = await untilState((await watch.type(`storage download "${url}"`)).key, 'warning')
 
   expect(downloaded).toContain(url)
-  expect(card.fields).toContainEqual({ name: 'URL', value: 'https://example.com/typed.iso' })
+  expect(card.fields).toContainEqual({ name: 'URL', value: 'https://example.com/typed.iso', weight: 'detail' })
   expect(card.request?.line).toBe('storage download "https://example.com/typed.iso?[secret]"')
 })
 

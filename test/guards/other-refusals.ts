@@ -103,7 +103,7 @@ const impossible = codes(`
   no-wake-address no-zone node-offline node-too-small not-a-decision not-for-images not-on-target nothing-selected
   other-first raw-disk-without-snapshots rescue-nothing retake-of-whom snapshots-unsupported start-left-process
   storage-differs storage-gone storage-of-kind storage-under-ha storages-unread template-in-vmids template-under-ha
-  template-without-disk too-little-memory twice two-storages unknown-backup unknown-guest unknown-person
+  template-without-disk too-little-memory two-storages unknown-backup unknown-guest unknown-person
   unknown-schedule unknown-storage unknown-vmids user-from-snippet vlan-not-allowed which-schedule which-unused-disk
   whole-class
   container-locked guest-in-backup guest-node-offline lacks-disk migrate-late no-base-volume unknown-practice-host

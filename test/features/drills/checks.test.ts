@@ -209,7 +209,7 @@ test.each<[string, string, Change, string[]]>([
   ['Ceph that keeps two copies', line, settled(addCephPool({ size: 3, minSize: 2 })), []],
   ['a node without the storage that is not the target', line, cutStorage('pve1'), []],
   ['a node without guests', 'drill run pve3 expect:nothing', noChange, []],
-  ['the node of the HA master', 'drill run pve1', noChange, ['The HA manager runs on pve1']],
+  ['the node of the HA master', 'drill run pve1', noChange, []],
   ['an open incident', line, ({ site }) => site.harness.incidents.begin('i-1', { kind: 'node.lost' }), ['(i-1)']],
   ['no way to power on', line, restoreBy('person'), ['it asks a person to do it']],
   ['a reboot with no way to power on', `${line} kind:reboot expect:nothing`, restoreBy('person'), []],
