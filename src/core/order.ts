@@ -306,6 +306,9 @@ export interface OrderedJob extends Order, Approved {
   /** Set if only the requester sees the job's result. */
   isPrivate?: true
 
+  /** The buttons on other cards that offer what this job does. They are hidden like the one that was `pressed`. */
+  offeredButtons?: readonly PressedButton[]
+
   /** The title of the job's card. */
   title: string
   /** The fields of the job's card. */
@@ -319,6 +322,10 @@ export interface OrderedJob extends Order, Approved {
   /** When the job was ordered (or is due, if scheduled), in seconds on the clock of `node`. */
   since: number
 }
+
+/** Returns the buttons that are hidden while a job runs, and come back if it fails or is cancelled. */
+export const listHiddenButtons = ({ pressed, offeredButtons = [] }: OrderedJob): PressedButton[] =>
+  pressed ? [pressed, ...offeredButtons] : [...offeredButtons]
 
 /**
  * The value of `node` for a job that starts while its cluster may be powered off. Such a job is timestamped with

@@ -28,6 +28,13 @@ import { auditOrder } from './planning.ts'
 import { tryReadLine } from './read-order.ts'
 import { describeQueuedJob } from './schedule.ts'
 
+declare module '../core/command.ts' {
+  interface JobPlan {
+    /** The stopped guests that the job starts, whatever its command. `withStartGuard` sets this. */
+    startedVmids?: readonly number[]
+  }
+}
+
 const maxSearchedCards = 20
 
 interface AllowedChange<P extends ChangePlan> {
@@ -64,26 +71,31 @@ async function queueJob(change: AllowedChange<JobPlan>, services: DispatchServic
   const card = describeQueuedJob(job, services.strings[order.language], services.now())
   await showChange(order, card, CardStage.queued, services)
 
-  // Treat a button that offers the same command as pressed. The job shows its `pressed` button again if it fails.
-  const offered = await findOfferedButtons(job, services)
-  if (offered[0]) job.pressed ??= offered[0]
-  for (const button of offered) await services.outbox.hideButton?.(button)
-
+  const offeredButtons = await findOfferedButtons(job, plan, services)
+  if (offeredButtons.length > 0) job.offeredButtons = offeredButtons
   await services.enqueue(job)
 }
 
 /**
- * Returns the buttons on the cards of earlier jobs that would run this job's command for one of its guests, such as
+ * Returns the buttons on the cards of earlier jobs that would do what this job does to one of its guests, such as
  * Start on the card of a new VM.
  */
-async function findOfferedButtons(job: OrderedJob, services: DispatchServices): Promise<PressedButton[]> {
+async function findOfferedButtons(
+  job: OrderedJob,
+  { startedVmids = [] }: JobPlan,
+  services: DispatchServices,
+): Promise<PressedButton[]> {
   const { catalogue, outbox, work } = services
-  const vmids = new Set(job.seen?.vmids.map(String))
+  const vmids = new Set([...(job.seen?.vmids ?? []), ...startedVmids].map(String))
   if (vmids.size === 0 || job.dueAtMs !== undefined) return []
 
-  const isSameCommand = (line: string): boolean => {
+  const isDoneByJob = (line: string): boolean => {
     const [, path = '', vmid = ''] = /^(.+) (\d+)$/.exec(line) ?? []
-    return vmids.has(vmid) && tryReadLine(path, catalogue)?.entry.command === catalogue.commandAt(job.path)
+    if (!vmids.has(vmid)) return false
+
+    const entry = tryReadLine(path, catalogue)?.entry
+    const isStart = entry?.path.endsWith(' start') === true && startedVmids.includes(Number(vmid))
+    return isStart || entry?.command === catalogue.commandAt(job.path)
   }
   const isAboutSameGuest = ({ path, subjects: { changes, uses } }: OwnOrder): boolean =>
     path !== job.path && [...changes, ...uses].some((subject) => vmids.has(subject.replace('guest:', '')))
@@ -94,7 +106,7 @@ async function findOfferedButtons(job: OrderedJob, services: DispatchServices): 
     .filter((card) => card !== undefined)
     .flatMap(({ key, message: { actions = [] } }) =>
       actions
-        .filter(({ id, line = '' }) => !opensForm(id) && isSameCommand(line))
+        .filter(({ id, line = '' }) => !opensForm(id) && isDoneByJob(line))
         .map(({ id }) => ({ card: key, action: id })),
     )
 }

@@ -53,18 +53,21 @@ describe('a line waits', () => {
   })
 })
 
-test("a new VM's Start button goes when a typed line starts it, and returns if that is cancelled", async () => {
-  const creation = await type(`${create('later1')} vmid:215`)
+test.each([
+  ['vm start', 215],
+  ['ha add', 216],
+])("a new VM's Start button goes when `%s` starts it, and returns if that is cancelled", async (command, vmid) => {
+  const creation = await type(`${create(`later${vmid}`)} vmid:${vmid}`.replace('disk:1G', 'disk:Storage:1G'))
   await withWorker(() => cardIn(creation.id, 'ok'))
   const waitForButton = (isShown: boolean) =>
     bot.card(
       ({ actions = [] }, { id }) =>
-        id === creation.id && actions.some(({ line }) => line === 'vm start 215') === isShown,
+        id === creation.id && actions.some(({ line }) => line === `vm start ${vmid}`) === isShown,
       'the Start button to change',
     )
   await waitForButton(true)
 
-  const start = await type('vm start later1')
+  const start = await type(`${command} later${vmid}`)
   await waitForButton(false)
 
   await bot.click('operator', start.id, 'cancel')

@@ -6,9 +6,11 @@
  * finished once its card is in the outbox. After a crash before that point, the next process replays the job from its
  * stored steps and shows the card, so no job finishes without a result in the chat.
  */
+
 import { LostJob } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import type { MessageError } from '../../core/message.ts'
+import { listHiddenButtons } from '../../core/order.ts'
 import type { Identity } from '../../core/roles.ts'
 import { notifyOfResult, unwatchedAfterMs } from '../../orders/notify.ts'
 import { watchReconnect } from '../store/data-loss.ts'
@@ -25,12 +27,14 @@ type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 
 /** Records the job's result in the audit trail, on its card and in a file on this host, then releases its locks. */
 export async function endJob(state: EndState, run: Run, dependencies: Dependencies): Promise<void> {
   const { catalogue, ports, log } = dependencies
-  const { id, pressed } = run.record
+  const { id } = run.record
 
   // If a button started this job and the job didn't succeed, show that button again. Do this before publishing the
   // job's card, because clicking Retry there hides the button again.
   const isUnsuccessful = state.name === 'failed' || state.name === 'cancelled'
-  if (pressed && isUnsuccessful) await ports.outbox.restoreButton?.(pressed)
+  if (isUnsuccessful) {
+    for (const button of listHiddenButtons(run.record)) await ports.outbox.restoreButton?.(button)
+  }
 
   switch (state.name) {
     case 'ok':

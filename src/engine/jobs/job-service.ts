@@ -14,7 +14,7 @@ import { approvalClasses } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { type Enqueue, retryNumberOf } from '../../core/order.ts'
+import { type Enqueue, listHiddenButtons, retryNumberOf } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -103,7 +103,7 @@ export class JobService implements Jobs {
     // Queue the job even if it was already stored, because we may have crashed between storing and queueing it.
     if (status.endedAt === undefined) {
       // Hide the button that started the job before queueing, so that a job that fails immediately can restore it.
-      if (stored.pressed) await outbox.hideButton?.(stored.pressed)
+      for (const button of listHiddenButtons(stored)) await outbox.hideButton?.(button)
       await this.#addToQueue(stored)
     }
     return { added, position: await this.queue.getWaitingCount() }
@@ -373,7 +373,7 @@ export class JobService implements Jobs {
 
     const message = await this.#describeCancelledJob(record, by)
     await outbox.put(jobCard(record, CardStage.final, message))
-    if (record.pressed) await outbox.restoreButton?.(record.pressed)
+    for (const button of listHiddenButtons(record)) await outbox.restoreButton?.(button)
 
     // Notify the requester if someone else cancelled their scheduled job, since they probably aren't watching its card.
     const shouldNotifyRequester = record.dueAtMs !== undefined && by !== record.requester

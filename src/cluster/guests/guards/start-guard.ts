@@ -60,7 +60,10 @@ export async function withStartGuard(
   plan: Plan,
 ): Promise<Plan> {
   if (plan.kind !== 'job') return plan
-  return withDangers(plan, await guardStart(toGuardContext(context), resources, starts), context.caller.language)
+
+  const dangers = await guardStart(toGuardContext(context), resources, starts)
+  const startedVmids = starts.map(({ guest }) => guest.vmid)
+  return withDangers({ startedVmids, ...plan }, dangers, context.caller.language)
 }
 
 /** Like `withStartGuard`, for a plan that hasn't read the guests that it starts. Skips those that already run. */
@@ -70,15 +73,18 @@ export async function withStartGuardFor(
   guests: readonly Guest[],
   plan: Plan,
 ): Promise<Plan> {
+  if (plan.kind !== 'job') return plan
+
+  const stopped = guests.filter(isSwitchedOff)
   const { configs } = await readGuestConfigs(toGuardContext(context), {
     resources,
-    guests: guests.filter(isSwitchedOff),
+    guests: stopped,
     effort: efforts.plan,
     isSuspect: (config) => listConnectedAddresses(config).length > 0,
   })
   // The job checks the guests that we couldn't read here, since it has to read each one before starting it.
   const starts = configs.map(({ guest, config }) => ({ guest, addresses: listConnectedAddresses(config) }))
-  return withStartGuard(context, resources, starts, plan)
+  return withStartGuard(context, resources, starts, { ...plan, startedVmids: stopped.map(({ vmid }) => vmid) })
 }
 
 /** Returns the dangers of these starts. Sends no request if none of them has a fixed address. */
