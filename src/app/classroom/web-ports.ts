@@ -165,9 +165,17 @@ function describeGradebook(registry: Registry, language: Language): Gradebook {
   }
 
   const students = registry.students().map((student) => {
-    const row = gradeStudent(student, registry.lessons)
+    const { means, ...row } = gradeStudent(student, registry.lessons)
+    const { final, ...progress } = means
     const lessons = row.lessons.map(describeEntry)
-    return { ...row, lessons, exam: describeEntry(row.exam) }
+    return {
+      ...row,
+      ...progress,
+      mean: final.value,
+      isMeanPassed: final.isPassed,
+      lessons,
+      exam: describeEntry(row.exam),
+    }
   })
   const { soFar, final, done, meanRule } = verdictStrings[language]
   return {

@@ -213,7 +213,13 @@ export interface GradedStudent {
   name: string
   lessons: GradebookEntry[]
   exam: GradebookEntry
-  means: { soFar: GradebookMean; final: GradebookMean; gradedCount: number; requiredCount: number }
+  /** The final mean, in which work that isn't done counts as 0. */
+  mean: GradebookMean['value']
+  isMeanPassed: GradebookMean['isPassed']
+  /** The mean of the `gradedCount` grades that the student has. */
+  soFar: GradebookMean
+  gradedCount: number
+  requiredCount: number
 }
 
 export interface GradebookMean {

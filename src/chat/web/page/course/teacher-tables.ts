@@ -59,7 +59,8 @@ export function GradebookTable({ speaker, onChoose, send }: GradebookProps): VNo
   )
 
   function renderRow(student: GradedStudent): VNode {
-    const { soFar, final, gradedCount, requiredCount } = student.means
+    const { soFar, gradedCount, requiredCount } = student
+    const final = { value: student.mean, isPassed: student.isMeanPassed }
     const explain = (): void => send(`${strings.lines.grades} ${quote(student.name)}`)
     return html`<tr key=${student.identity}>
       <${NameCell} student=${student} onChoose=${onChoose} />
