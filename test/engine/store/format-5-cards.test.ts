@@ -178,6 +178,7 @@ test('a pending order keeps its plan and its approvals', async () => {
   const line = 'vm stop tag:busy parallel:1'
   const converted = { line, values: { tag: 'busy', parallel: '1' }, laterLines: ['vm start tag:busy parallel:2'] }
   expect(await pendingOrders.find(id)).toEqual({ ...old, order: { ...old.order, ...converted } })
+  expect(await pendingOrders.reviews.list()).toContain(id)
 })
 
 test("a conversation's last command can still be repeated", async () => {

@@ -15,8 +15,14 @@ import { listShownFields, toOneFormWithin } from './one-form.ts'
 import { listSealed, openField, openSigned, replaceIfChanged } from './signed-records.ts'
 
 export async function* findPendingOrders(context: StoreContext): AsyncGenerator<Conversion> {
+  const reviewsKey = `${context.prefix}:card-reviews`
   for await (const record of listSealed<PendingOrder>('pending', context)) {
-    yield* replaceIfChanged(record, { ...record.value, order: convertOrder(record.value.order) })
+    const { kind, id, value } = record
+    yield* replaceIfChanged(record, { ...value, order: convertOrder(value.order) })
+
+    // List each question for a review, so that its card says by itself when it has expired.
+    const needsReview = value.kind !== 'wait' && (await context.redis.zscore(reviewsKey, id)) === null
+    if (needsReview) yield { kind, id, apply: () => context.redis.zadd(reviewsKey, value.expiresAt + 1, id) }
   }
 }
 
