@@ -111,11 +111,18 @@ export class CardChecker {
   *#checkOpen({ text = '' }: Message) {
     const recent = this.#snapshotsSince(this.#lab.now() - lagMs)
     for (const sentence of text.split('. ')) {
-      const node = / (?:runs?|started) on (pve\d)/.exec(sentence)?.[1]
-      for (const { name, start } of this.#guestsMentionedIn(sentence)) {
+      // Many guests share a sentence. Each must then be on one of its nodes, and each node must have one of them.
+      const nodes = / (?:runs?|started) on (.*)/.exec(sentence)?.[1]?.match(/pve\d/g) ?? []
+      const guests = this.#guestsMentionedIn(sentence)
+      for (const node of nodes) {
+        const hasGuest = recent.some(({ running }) => guests.some(({ name }) => running.get(name) === node))
+        if (!hasGuest) yield `none of the guests runs on ${node}`
+      }
+      for (const { name, start } of guests) {
         const places = recent.map(({ running }) => running.get(name))
         if (start === 'never') yield `${name} never ran`
-        if (node && !places.includes(node)) yield `${name} does not run on ${node}`
+        const isElsewhere = nodes.length > 0 && !nodes.some((node) => places.includes(node))
+        if (isElsewhere) yield `${name} does not run on ${nodes.join(' or ')}`
         if (sentence.includes('not running') && !places.includes(undefined)) yield `${name} runs`
       }
     }
@@ -149,8 +156,10 @@ export class CardChecker {
     ]) {
       if (!this.#history.at(-1)!.running.has(name)) yield `${name} is stopped`
     }
+    // The card has the longest downtimes, and `incident show` has the others.
+    const others = this.#lab.wholeCard(incident).fields?.find(({ name }) => name === 'Other downtimes')?.value ?? ''
     for (const { name = '' } of incident.affected) {
-      const stated = parseSpan(new RegExp(`Downtime: .*${name} ([^,.]+)`).exec(text)?.[1])
+      const stated = parseSpan(new RegExp(`Downtime: .*${name} ([^,.]+)`).exec(`${text} ${others}`)?.[1])
       // After a gap, Quorum may not know of a downtime at all.
       if (!stated && incident.gaps) continue
       const { leastSeconds, mostSeconds } = stated ?? { leastSeconds: 0, mostSeconds: 0 }

@@ -16,7 +16,10 @@ import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Language } from '../../../src/core/language.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { applyAction } from '../../../src/features/incidents/actions.ts'
+import { toStepAction } from '../../../src/features/incidents/cards/incident-buttons.ts'
 import { incidentCard, wholeIncidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
+import type { RenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { describeSituation } from '../../../src/features/incidents/cards/incident-situation.ts'
 import type { CommittedEvents, IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
 import type { Incident, PersonAction } from '../../../src/features/incidents/incidents.ts'
@@ -44,6 +47,8 @@ import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
 import { MemoryConfigStore } from '../../commands/fixtures/memory-config-store.ts'
 import { callNode, directClient } from './direct-client.ts'
+
+const englishContext: RenderContext = { strings: en, language: 'en', tz: 'UTC', nameOf: String }
 
 export interface LabGuest {
   vmid: number
@@ -259,9 +264,21 @@ export class OutageLab {
     return withPlainTimes({ message }).message
   }
 
+  /** Renders the card with the details and the log that `incident show` adds. */
+  wholeCard(incident: Incident): Message {
+    return wholeIncidentCard(incident, englishContext)
+  }
+
   /** Returns the log that `incident show` has for the oldest incident. */
   readLog(): string[] | undefined {
-    return wholeIncidentCard(this.incidents[0]!, { strings: en, language: 'en', tz: 'UTC', nameOf: String }).log
+    return this.wholeCard(this.incidents[0]!).log
+  }
+
+  /** Returns the commands that the buttons of an incident's card run. */
+  listButtonCommands(incident: Incident): string[] {
+    const { actions = [] } = this.card(incident)
+    const { commands } = describeSituation(incident, englishContext)
+    return commands.filter((step) => actions.some(({ id }) => id === toStepAction(step))).map(({ line }) => line)
   }
 
   /** Builds the real poller, incident updater and monitor on top of in-memory stores. */

@@ -134,14 +134,20 @@ async function startStoppedGuests(lab: OutageLab, guests: readonly LabGuest[]): 
   await lab.pass(60)
   for (;;) {
     await lab.pass(20)
-    const cards = lab.incidents.filter(({ state }) => state !== 'resolved').map((incident) => lab.card(incident))
+    const incidents = lab.incidents.filter(({ state }) => state !== 'resolved')
     const stopped = guests.filter(({ vmid, start }) => start !== 'never' && !lab.runningOn(vmid))
     const unresolved = [
       ...stopped.map(({ name }) => `${name} stays stopped`),
-      ...cards.map(({ title }) => `"${title}" stays open`),
+      ...incidents.map((incident) => `"${lab.card(incident).title}" stays open`),
     ]
     if (unresolved.length === 0 || lab.now() > deadline) return unresolved
-    const buttons = cards.flatMap(({ actions = [] }) => actions.map(({ id }) => id))
-    for (const { vmid } of stopped) if (buttons.includes(`run.vm.start.${vmid}`)) await lab.startGuest(vmid)
+    const offered = incidents.flatMap((incident) => lab.listButtonCommands(incident)).flatMap(listStartedVmids)
+    for (const { vmid } of stopped) if (offered.includes(vmid)) await lab.startGuest(vmid)
   }
+}
+
+/** Returns the VMIDs in `vm start 100` or `vm start vmids:100,101`, and none for any other command. */
+function listStartedVmids(line: string): number[] {
+  const vmids = /^vm start (?:vmids:)?([\d,]+)$/.exec(line)?.[1]
+  return vmids?.split(',').map(Number) ?? []
 }

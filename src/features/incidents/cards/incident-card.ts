@@ -42,6 +42,7 @@ import { causeText, formatIsoTime, type RenderContext, toMessageEvent } from './
 import { describeSituation, type Situation } from './incident-situation.ts'
 import { incidentTitle, titleWithAck } from './incident-title.ts'
 
+/** How many downtimes the card's text has. `incident show` adds the others. */
 const maxListedDowntimes = 3
 
 /** A sentence of the card's text, or `undefined` to leave it out. */
@@ -147,16 +148,20 @@ function buildOpenBody(incident: Incident, context: RenderContext): CardBody {
 }
 
 function buildResolvedBody(incident: Incident, context: RenderContext): CardBody {
+  const labels = context.strings.incidents.fields
+  const downtimes = listDowntimes(incident)
   const sentences = [
     describeOutcome(incident, context),
     describeFaultOutcome(incident, context),
     describeDegradedTime(incident, context),
-    describeDowntimes(incident, context),
+    describeDowntimes(downtimes, context),
     describeFirstAck(incident, context),
   ]
+  const otherDowntimes = joinFirstNames(downtimes.slice(maxListedDowntimes), context.language)
   const fields = [
-    { name: context.strings.incidents.fields.failedBackups, value: describeFailedBackups(incident, context) },
+    { name: labels.failedBackups, value: describeFailedBackups(incident, context) },
     ...listResponseFields(incident, context),
+    asDetail({ name: labels.otherDowntimes, value: otherDowntimes }),
   ]
   return { sentences, log: listFaultEvidence(incident), fields }
 }
@@ -245,13 +250,15 @@ function describeOutcome(incident: Incident, context: RenderContext): Sentence {
 const hasRecovered = (guest: AffectedGuest): guest is AffectedGuest & { downSeconds: number } =>
   guest.state === 'running' && guest.downSeconds !== undefined
 
-function describeDowntimes(incident: Incident, { strings, language }: RenderContext): Sentence {
-  const recovered = incident.affected.filter(hasRecovered)
-  if (recovered.length === 0) return undefined
+/** Returns each recovered guest with its downtime, such as `web1 2 min 56 s`, the longest first. */
+function listDowntimes(incident: Incident): string[] {
+  const longestFirst = incident.affected.filter(hasRecovered).toSorted((a, b) => b.downSeconds - a.downSeconds)
+  return longestFirst.map((guest) => `${getGuestName(guest)} ${formatGuestDowntime(guest, incident)}`)
+}
 
-  const longestFirst = recovered.toSorted((a, b) => b.downSeconds - a.downSeconds)
-  const parts = longestFirst.map((guest) => `${getGuestName(guest)} ${formatGuestDowntime(guest, incident)}`)
-  return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(parts, language, maxListedDowntimes) })
+function describeDowntimes(downtimes: readonly string[], { strings, language }: RenderContext): Sentence {
+  if (downtimes.length === 0) return undefined
+  return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(downtimes, language, maxListedDowntimes) })
 }
 
 /** Describes how long the first acknowledgement took and who made it, even if someone else took over later. */
