@@ -339,7 +339,7 @@ test('a person without a role reads what they have typed and its answers, and no
     'whoami',
     'You are web:eva',
     'vm list',
-    'vm list',
+    'vm list needs the role viewer',
   ])
   stream.close()
 })
@@ -446,10 +446,11 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const [luis, vera] = [await open('luis'), await open('vera')]
     const phone = await open('ana', { viewport: { width: 360, height: 640 }, locale: 'es-EC' })
 
-    for (const line of ['oncall rotation ana', 'page ana call the vendor']) {
+    const answers = { 'oncall rotation ana': 'Rotation: ana', 'page ana call the vendor': 'Paging ana' }
+    for (const [line, answer] of Object.entries(answers)) {
       await luis.locator('.entry').fill(line)
       await luis.locator('.entry').press('Enter')
-      await luis.locator('.card', { hasText: line }).first().waitFor()
+      await luis.locator('.card', { hasText: answer }).first().waitFor()
     }
     await phone.locator('.menu .unread').waitFor()
     await phone.locator('.menu').click()
