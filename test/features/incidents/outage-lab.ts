@@ -274,11 +274,16 @@ export class OutageLab {
     return this.wholeCard(this.incidents[0]!).log
   }
 
+  /** Returns all the commands that an incident suggests, including those that its card has no room for. */
+  listSteps(incident = this.incidents[0]!) {
+    return describeSituation(incident, englishContext).commands
+  }
+
   /** Returns the commands that the buttons of an incident's card run. */
   listButtonCommands(incident: Incident): string[] {
     const { actions = [] } = this.card(incident)
-    const { commands } = describeSituation(incident, englishContext)
-    return commands.filter((step) => actions.some(({ id }) => id === toStepAction(step))).map(({ line }) => line)
+    const steps = this.listSteps(incident).filter((step) => actions.some(({ id }) => id === toStepAction(step)))
+    return steps.map(({ line }) => line)
   }
 
   /** Builds the real poller, incident updater and monitor on top of in-memory stores. */

@@ -30,7 +30,8 @@ describe('a loss of quorum', () => {
     await lab.pass(300)
     expect(lab.incidents).toMatchObject([{ state: 'open', alerts: 1 }])
     expect(lab.card().text).toMatch(/^db is not running\. web has started on pve1 \(downtime (9|10|11) min/)
-    expect(buttons(lab.card())).toEqual(['Start db', 'Screen of web'])
+    expect(lab.listSteps().map(({ label }) => label)).toEqual(['Start db', 'Screen of web'])
+    expect(lab.card().actions?.map(({ label }) => label)).toEqual(['Acknowledge', 'Start db', 'Note', 'Resolve'])
 
     await lab.startGuest(101)
     await lab.pass(12)

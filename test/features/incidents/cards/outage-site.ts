@@ -11,4 +11,7 @@ export const mail: LabGuest = { vmid: 103, name: 'mail', node: 'pve2', start: 'b
 
 export const startLab = (options = {}) => OutageLab.start({ nodeCount: 3, guests, ...options })
 export const field = (card: Message, name: string) => card.fields?.find((one) => one.name === name)?.value
-export const buttons = (card: Message) => card.actions?.map(({ label }) => label).slice(1, -2)
+
+/** Returns the labels of the buttons that run a suggested command. */
+export const buttons = (card: Message) =>
+  card.actions?.filter(({ id }) => !['ack', 'note', 'resolve'].includes(id)).map(({ label }) => label)
