@@ -4,8 +4,11 @@
  */
 import type { Message, MessageError } from '../message.ts'
 
-/** Matches a text up to the end of its first sentence or line. Punctuation in quotes or code ends no sentence. */
-const firstSentencePattern = /^(?:"[^"\n]*"|«[^»\n]*»|`[^`\n]*`|[^\n])*?(?:[.?!](?=\s)|(?=\n)|$)/
+/**
+ * Matches a text up to the end of its first sentence or line. Punctuation in quotes or code ends no sentence. Their
+ * length is limited, so that a text full of unclosed quotes doesn't take quadratic time.
+ */
+const firstSentencePattern = /^(?:"[^"\n]{0,99}"|«[^»\n]{0,99}»|`[^`\n]{0,99}`|[^\n])*?(?:[.?!](?=\s)|(?=\n)|$)/
 
 /** Splits a text into its first sentence, without the final period, and the rest. */
 export function splitFirstSentence(says: string): { sentence: string; rest: string } {

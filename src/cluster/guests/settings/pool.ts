@@ -126,7 +126,7 @@ export async function moveToPool(context: JobContext, { from, to }: PoolMove): P
 /** Rethrows the error, with advice for a token whose role was created without `Pool.Allocate`. */
 function explainMissingPrivilege(error: unknown): never {
   const cause = error instanceof UserError ? error.cause : error
-  const path = cause instanceof PveError ? /\((\S+), Pool\.Allocate\)/.exec(cause.text)?.[1] : undefined
+  const path = cause instanceof PveError ? /\(([^\s(]+), Pool\.Allocate\)/.exec(cause.text)?.[1] : undefined
   throw path === undefined ? error : jobError('pool-privilege', { path })
 }
 
