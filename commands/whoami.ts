@@ -53,8 +53,8 @@ export default defineCommand({
     fields.push(
       { name: translate('language'), value: translate('languageValue', { language }) },
       { name: translate('tz'), value: tz },
-      { name: translate('gives'), value: whoGivesRoles },
     )
+    if (role !== 'admin') fields.push({ name: translate('gives'), value: whoGivesRoles })
 
     const title = person ? translate('titleKnown', { person: person.name, identity }) : translate('title', { identity })
     return answer({ title, fields })

@@ -35,7 +35,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { type Field, optionalField, withField } from '../../src/core/message.ts'
+import { type Field, maxButtons, optionalField, withField } from '../../src/core/message.ts'
 import { bestEffort, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
@@ -125,9 +125,11 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   if (isTroubled(toCurrentGuest(facts)) || isUnresponsive) card.state = 'warning'
   if (details.chart)
     card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
-  card.actions = listActions(facts).map((action) => guestButton(action, guest.vmid, strings))
-  if (isUnresponsive && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
-  card.actions.push(...listNotesButton(guest.vmid, facts.config, caller))
+
+  const buttons = listActions(facts).map((action) => guestButton(action, guest.vmid, strings))
+  if (isUnresponsive && guest.kind === 'qemu') buttons.unshift(guestButton('vm screen', guest.vmid, strings))
+  const notesButtons = listNotesButton(guest.vmid, facts.config, caller)
+  card.actions = [...buttons.slice(0, maxButtons - notesButtons.length), ...notesButtons]
   return { card, guest }
 }
 
