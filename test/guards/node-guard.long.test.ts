@@ -62,7 +62,7 @@ test("a cluster shutdown offers to cancel Quorum's own backup", async () => {
   const [chat] = await Promise.all([installation.bot('cancel'), installation.localWorker('cancel')])
 
   await chat.ask('operator', 'backup run web')
-  const backup = await chat.card(({ log = [] }) => log.length > 0, 'the running backup')
+  const backup = await chat.card(({ actions = [] }) => actions.some(({ id }) => id === 'log'), 'the running backup')
   await chat.ask('admin', 'cluster shutdown')
   const question = await chat.card(({ state }) => state === 'waiting', 'the question')
 

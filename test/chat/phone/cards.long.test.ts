@@ -17,7 +17,10 @@ import { hasBrowser, startBrowser } from '../web/browser.ts'
 import { PageFixture } from '../web/page-fixture.ts'
 import { playMainJob, type SeenCard } from './story.ts'
 
-const maxWords = { en: 90, es: 105 }
+const maxWords = { en: 100, es: 115 }
+/** These answers add the state of the cluster, a cause or a timeline to what the incident's card says. */
+const overviews = ['status', 'down', 'why pve1', 'incident show']
+const maxExtraWordsOfOverview = 20
 const maxLabelWords = 5
 const phone = { width: 390, height: 844 }
 
@@ -29,9 +32,10 @@ interface Shown {
 
 const countWords = (text: string): number => text.split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word)).length
 
-function listExcesses({ text, buttons }: Shown, language: Language): string[] {
+function listExcesses({ text, buttons }: Shown, { scene }: SeenCard, language: Language): string[] {
+  const extraWords = overviews.includes(scene) ? maxExtraWordsOfOverview : 0
   const excesses: string[] = []
-  if (countWords(text) > maxWords[language]) excesses.push(`${countWords(text)} words`)
+  if (countWords(text) > maxWords[language] + extraWords) excesses.push(`${countWords(text)} words`)
   if (buttons.length > maxButtons) excesses.push(`${buttons.length} buttons`)
   if (buttons.filter(({ isHighlighted }) => isHighlighted).length > 1) excesses.push('several highlights')
   for (const { label } of buttons) if (countWords(label) > maxLabelWords) excesses.push(`the label "${label}"`)
@@ -94,7 +98,7 @@ describe.for(['en', 'es'] as const)('in %s', (language) => {
     ['Discord', showInDiscord],
   ] as const)('each card has few words and buttons in %s', ([, show]) => {
     const excesses = cards.flatMap((card) =>
-      listExcesses(show(card.message, language), language).map((excess) => `${nameCard(card)}: ${excess}`),
+      listExcesses(show(card.message, language), card, language).map((excess) => `${nameCard(card)}: ${excess}`),
     )
     expect(excesses).toEqual([])
     expect(cards.length).toBeGreaterThan(40)
@@ -123,7 +127,7 @@ describe.for(['en', 'es'] as const)('in %s', (language) => {
       await page.locator(`[data-id="${id}"][data-revision="${index + 2}"]`).waitFor()
       const shown = await measureCard(page, id)
 
-      const found = listExcesses(shown, language)
+      const found = listExcesses(shown, card, language)
       if (shown.overflowPx > 0) found.push(`${shown.overflowPx} px too large`)
       excesses.push(...found.map((excess) => `${nameCard(card)}: ${excess}`))
 

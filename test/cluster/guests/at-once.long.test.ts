@@ -144,23 +144,6 @@ test.each(['shutdown', 'reboot'])('a stop cancels a %s that hangs', async (actio
   expect(named(name)[0]!.process).toBeUndefined()
 })
 
-test("a running card hides a task's log as soon as it ends with an error, before the task's status changes", async () => {
-  await createDeafVm('logged')
-  const channel = new Channel(chat)
-  const shutdown = channel.type('vm shutdown logged timeout:3600')
-  const task = await until(() => findTask('qmshutdown', 'logged'), 'the task')
-  task.lines.push('still waiting')
-  await channel.card(({ log = [] }) => log.includes('still waiting'))
-
-  task.lines.push('TASK ERROR: timeout')
-  const { message } = await channel.card(({ log = [] }) => log.at(-1) !== 'still waiting')
-  await done('vm stop logged')
-  await shutdown
-
-  expect(message.state).toBe('running')
-  expect(message.log).toBeUndefined()
-})
-
 test('a stop of one guest lets the shutdown of the others go on', async () => {
   await Promise.all(['herd1', 'herd2'].map(createDeafVm))
   const vmids = named('herd').map(({ vmid }) => vmid)

@@ -448,11 +448,13 @@ describe('bad input', () => {
     expect([card.error?.code, fieldOf(card, 'Left on the cluster')]).toEqual(['no-such-volume', 'nothing'])
   })
 
-  test('during a backup the card shows percent and size, and the guest is locked; then the storage fills', async () => {
+  test('during a backup the card shows percent, its log the size, and the guest is locked; then the storage fills', async () => {
     const channel = await withVms('large', { config: { scsi0: 'Storage:2000' } })
     const backup = channel.type('backup run large')
-    await channel.card(({ log = [] }) => log.some((line) => /\d+% \(.* of 2\.0 TiB\)/.test(line)))
+    const running = await channel.card(({ progress }) => (progress?.stepPercent ?? 0) > 0)
     installation.sim.cluster.clock.setSpeed(1)
+    await chat.click('admin', running.id, 'log')
+    await channel.card(({ log = [] }) => log.some((line) => /\d+% \(.* of 2\.0 TiB\)/.test(line)))
     const other = new Channel(chat)
     expect((await other.type('vm set large cores:2 --explain')).error?.says).toContain('locked (backup)')
     expect((await other.type('vm unlock large')).error?.code).toBe('lock-in-use')

@@ -121,7 +121,8 @@ test.each([
 })
 
 test('starting a guest of a dead node elsewhere leads to the recovery of that node', async () => {
-  expect((await talk('start web1 on pve3', alert)).actions![0]!.line).toBe('node recover pve1')
+  const { actions = [] } = await talk('start web1 on pve3', alert)
+  expect(actions.map(({ line }) => line)).toEqual(['node wake pve1', 'node recover pve1'])
 })
 
 test('an acknowledgement is not lost beside a note, and names what else was said', async () => {

@@ -87,7 +87,7 @@ describe.each(offices)('after an upgrade from %s', (fixture) => {
       'alerts',
     )
     expect(acknowledged.message.incidentState).toBe('acknowledged')
-    expect(acknowledged.message.fields?.find(({ name }) => name === 'Status')?.value).toMatch(/^acknowledged by/)
+    expect(acknowledged.message.title).toMatch(/acknowledged by second$/)
   })
 
   // The end of an incident takes ten real seconds.

@@ -95,7 +95,7 @@ test('a shutdown drill measures each guest, and leaves the cluster as it found i
   expect(outcome).toMatchObject({ warnings: [], image: {}, actions: [{ line: `drill report ${report.id}` }] })
   expect(drill.thread.has('report')).toBe(false)
   expect([...drill.cardLines].join('\n')).toMatch(
-    /web, dns: down or unreachable \(pve2 is offline\).*web: running \(pve3\)/s,
+    /dns, web: down or unreachable \(pve2 is offline\).*web: running \(pve3\)/s,
   )
   expect(drill.events).toEqual([])
   expect(drill.expected).toMatchObject({ forMs: 3600_000, changes: { 0: { nodes: ['pve2'] } } })

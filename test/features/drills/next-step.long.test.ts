@@ -21,7 +21,11 @@ async function openSite(scenario: Scenario) {
     harness,
     cluster,
     config: cluster.nodes[0]!.config,
-    stepAfter: async (line: string, who = 'admin') => mainButtonOf(await harness.say(line, who))?.line,
+    /** Returns the line of the suggested next step. A refusal without one highlights its own hint instead. */
+    async stepAfter(line: string, who = 'admin') {
+      const card = await harness.say(line, who)
+      return card.nextStep && mainButtonOf(card)?.line
+    },
     async addVm(vmid: number, name: string, config: object, node = 'pve1') {
       cluster.clock.setSpeed(200)
       await harness.machine(vmid, name, { node, running: true, config })

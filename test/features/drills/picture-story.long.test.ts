@@ -96,7 +96,7 @@ async function postIn(target: string, card: string, language: Language): Promise
 /** A PNG with the rows of a node and two VMs, twice as large as it is shown. */
 function expectPicture(png: Buffer): void {
   expect(png.subarray(0, 8).toString('hex')).toBe('89504e470d0a1a0a')
-  expect([png.readUInt32BE(16), png.readUInt32BE(20)]).toEqual([1920, 2 * (120 + 90 + 3 * 44)])
+  expect([png.readUInt32BE(16), png.readUInt32BE(20)]).toEqual([960, 2 * (86 + 84 + 3 * 30)])
 }
 
 test('the picture of a drill is in its thread: Slack', async () => {

@@ -113,13 +113,13 @@ test.each(['en', 'es'] as const)('the trend is a picture that begins with the ol
     drill({ startedAt: now - i * day, verdict: i ? 'passed' : 'failed' }),
   )
   const trend = drillTrend([...reports, drill({ guests: [] })], renderContext)!
-  expect(trend.bars).toHaveLength(8)
-  expect(trend.bars.map(({ ok }) => ok)).toEqual([...Array(7).fill(true), false])
+  expect(trend.bars).toHaveLength(6)
+  expect(trend.bars.map(({ ok }) => ok)).toEqual([...Array(5).fill(true), false])
   expect(trend.bars.at(-1)?.label).toContain(language === 'en' ? 'graceful shutdown' : 'apagado ordenado')
   expect(describeTrend(trend)).not.toContain('\n')
   const png = await draw({ kind: 'trend', trend })
   expect(png.subarray(1, 4).toString()).toBe('PNG')
-  expect(png.readUInt32BE(16)).toBe(1920)
+  expect(png.readUInt32BE(16)).toBe(960)
   expect(await draw({ kind: 'trend', trend: structuredClone(trend) }), 'it is drawn once').toBe(png)
   expect(png.equals(await draw({ kind: 'trend', trend: { ...trend, bars: trend.bars.slice(1) } }))).toBe(false)
   expect(drillTrend([], renderContext)).toBeUndefined()

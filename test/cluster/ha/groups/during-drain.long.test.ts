@@ -33,14 +33,14 @@ async function openDrained(pve: Version, comment = mark): Promise<GroupSite> {
 describe.each(versions)('on Proxmox VE %s', (pve) => {
   test("another change of the group leaves the drain's setting to the drain", async () => {
     const site = await openSite(pve, { groups: { shop: { nodes: 'pve2:2,pve1:1', guests: ['mail'] } } })
-    const readNofailback = async () => (await site.listGroups())[0]?.[3]
+    const readFailback = async () => (await site.listGroups())[0]?.[3]
     await site.run('node drain pve2')
     await site.run('ha group set shop restricted:true')
-    expect([await readNofailback(), site.guest('mail').node]).toEqual(['no (drain of pve2)', 'pve1'])
+    expect([await readFailback(), site.guest('mail').node]).toEqual(['no (drain of pve2)', 'pve1'])
 
     await site.run('node undrain pve2')
     await site.pass(90)
-    expect([await readNofailback(), site.guest('mail').node]).toEqual(['no', 'pve2'])
+    expect([await readFailback(), site.guest('mail').node]).toEqual(['yes', 'pve2'])
     expect(JSON.stringify([site.group('shop'), site.resource('mail')])).not.toContain('quorum')
   })
 
