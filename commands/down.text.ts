@@ -17,7 +17,7 @@ export const text = defineTexts({
       unknownCount: '{count} guests in an unknown state',
       incidentCount: 'no node or guest is down, but {count} incidents are open',
       noQuorum: 'The cluster has no quorum: nothing can be started or changed.',
-      nodes: 'Nodes that are off or unreachable',
+      nodes: 'Nodes off or unreachable',
       cutOff: 'Nodes that are on, but cut off from the cluster',
       cutOffCount: '{count} of {nodeCount} nodes cut off',
       runningCutOff: 'Still running on a node that is cut off',

@@ -45,10 +45,10 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
     title: '1 of 3 nodes down, 1 guest in an unknown state',
     state: 'failed',
     fields: [
-      { name: 'Nodes that are off or unreachable', value: 'pve2' },
+      { name: 'Nodes off or unreachable', value: 'pve2' },
       { name: 'State unknown: their node does not answer', value: 'VM 101 (mail) on pve2' },
       { name: 'What happens next', value: 'mail is not managed by HA and stays down.' },
-      { name: 'What to do', value: expect.stringMatching(/^Check pve2: if it is off, power it on/) },
+      { name: 'What to do', value: expect.stringMatching(/^Power on pve2, or check its network/) },
       spare,
     ],
     actions: [{ line: 'node wake pve2' }, { line: 'node recover pve2' }, { line: 'why pve2' }],

@@ -195,7 +195,7 @@ describe('a session', () => {
     expect(fieldOf(db, 'What happens next')).toMatch(
       /^HA tries to restart db on another node in [23] to 4 minutes\. Whether that works is unknown/,
     )
-    expect(fieldOf(db, 'What to do')).toMatch(/^Check pve\d: if it is off, power it on; if it is on, check its network/)
+    expect(fieldOf(db, 'What to do')).toMatch(/^Power on pve\d, or check its network/)
     const cache = await harness.say('why cache')
     expect(fieldOf(cache, 'What to do')).toBe(fieldOf(db, 'What to do'))
     expect(cache.actions?.at(-1)?.line).toBe(`node recover ${node.name}`)

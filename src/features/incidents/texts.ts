@@ -344,7 +344,7 @@ export const incidentsEn = {
   reassigned: ['HA has assigned {guests} to another node.', 'HA has assigned {guests} to other nodes.'],
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
   stillBooting: '{node} is still booting.',
-  waitForBoot: 'Wait until the boot has ended: this card then offers to start what is still stopped.',
+  waitForBoot: 'Wait for the boot: this card then offers to start stopped guests.',
   /** What became of the guests, for the card of a resolved incident. */
   outcome: {
     answers: ['{guests} answers again.', '{guests} answer again.'],

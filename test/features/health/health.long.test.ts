@@ -317,7 +317,7 @@ describe('what cannot be read', () => {
     await sim.clock.advance(200)
     const card = await health()
     expect(linesOf(card)).toEqual([
-      expect.stringMatching(/^Check pve3: if it is off, power it on/),
+      expect.stringMatching(/^Power on pve3, or check its network/),
       expect.stringContaining('As read on'),
       expect.stringContaining('(pve3): the node is offline'),
     ])

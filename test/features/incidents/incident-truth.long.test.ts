@@ -26,9 +26,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   expect(field(failed, 'What happens next')).toBe(
     'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA and stays down.',
   )
-  expect(field(failed, 'What to do')).toBe(
-    'Check pve1: if it is off, power it on; if it is on, check its network cable and switch.',
-  )
+  expect(field(failed, 'What to do')).toBe('Power on pve1, or check its network cable and switch.')
   expect(buttons(failed)).toEqual(['Acknowledge', 'Power on pve1', 'If pve1 stays down', 'Note'])
   const spanish = await card('guardia')
   expect(spanish.title).toBe('Nodo pve1 fuera de línea: afecta a 2 VM')

@@ -15,8 +15,8 @@ const texts = defineTexts({
       'Check the cluster network of {nodes} (cables, switch) and their service corosync.',
     ],
     check: [
-      'Check {nodes}: if it is off, power it on; if it is on, check its network cable and switch.',
-      'Check {nodes}: if they are off, power them on; if they are on, check their network cables and switch.',
+      'Power on {nodes}, or check its network cable and switch.',
+      'Power on {nodes}, or check their network cables and switch.',
     ],
     powerOn: ['Power on {nodes}.', 'Power on {nodes}.'],
     byHand: [
@@ -32,8 +32,8 @@ const texts = defineTexts({
       'Revisa la red del clúster de {nodes} (cables, switch) y su servicio corosync.',
     ],
     check: [
-      'Revisa {nodes}: si está apagado, enciéndelo; si no, revisa su cable de red y el switch.',
-      'Revisa {nodes}: si están apagados, enciéndelos; si no, revisa sus cables de red y el switch.',
+      'Enciende {nodes}, o revisa su cable de red y el switch.',
+      'Enciende {nodes}, o revisa sus cables de red y el switch.',
     ],
     powerOn: ['Enciende {nodes}.', 'Enciende {nodes}.'],
     byHand: [

@@ -57,6 +57,7 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
   const { node, hasQuorum } = facts
   const texts = context.strings.ha.outlook
   const groups = groupByForecast(facts)
+  const largeGroups = groups.filter(({ guests }) => guests.length > maxNamesInSentence)
 
   const nextSentences: string[] = []
   const nodeAdvice = adviseOnNode(facts, groups, context)
@@ -78,10 +79,9 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
       continue
     }
 
-    // `broken` already names these guests, so don't repeat a long list twice more.
-    const count = group.guests.length
-    const isNamed = groups.length === 1 && count > maxNamesInSentence
-    const names = isNamed ? interpolate(texts.guestCount, { count }) : undefined
+    // If only this group is too large to name, it is clear who is in it: all that the other sentences don't name.
+    const isRemainder = largeGroups.length === 1 && group === largeGroups[0]
+    const names = isRemainder ? interpolate(texts.guestCount, { count: group.guests.length }) : undefined
     const { sentence, action } = describeGroup(group, facts, context, names)
     nextSentences.push(sentence)
     // The advice for `frozen` is to power the node on, which makes no sense if it's on but cut off from the cluster.

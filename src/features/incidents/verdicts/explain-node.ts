@@ -64,7 +64,7 @@ const en = {
   grant: 'Give Quorum the missing privilege, and ask again.',
   cause: 'Cause',
   vanished:
-    '{survivor} lost contact with it ({at}), without notice. A power cut, a crash and a network fault all look like that.',
+    '{survivor} lost contact with it ({at}), without notice. A power cut, crash or network fault looks like that.',
   announced: '{survivor} saw it leave the cluster in an orderly way ({at}), as it does in a shutdown.',
   unknownYet: 'The cause is unknown so far.',
 } as const

@@ -97,7 +97,7 @@ describe('a lost node', () => {
     lab.apply('cutNetwork', 'pve2')
     await lab.pass(400)
     expect(lab.card().text).toMatch(/^mail is down or unreachable since/)
-    expect(field(lab.card(), 'What to do')).toContain('if it is on, check its network cable')
+    expect(field(lab.card(), 'What to do')).toContain('or check its network cable')
     lab.apply('healNetwork', 'pve2')
     await lab.pass(20)
     expect(lab.card()).toMatchObject({ state: 'ok', text: 'mail is running.' })
