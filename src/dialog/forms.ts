@@ -89,10 +89,15 @@ const autocompletedKinds = ['guest', 'node', 'storage', 'iso']
 
 export class Forms {
   readonly #services: DispatchServices
+  readonly #currentServices: DispatchServices
 
-  /** @param services may have caching Proxmox clients, because a form's options can be a few seconds old */
-  constructor(services: DispatchServices) {
+  /**
+   * @param services may have caching Proxmox clients, because a form's options can be a few seconds old
+   * @param currentServices have no cache, so that a submission isn't refused for naming what was just created
+   */
+  constructor(services: DispatchServices, currentServices: DispatchServices = services) {
     this.#services = services
+    this.#currentServices = currentServices
   }
 
   /**
@@ -169,7 +174,7 @@ export class Forms {
     if (this.#services.catalogue.commandAt(order.path).risk === 'reads') return []
 
     const { blockers } = await findDependencies(order, this.#services)
-    return blockers.length > 0 ? [] : listPlanFaults(order, this.#services)
+    return blockers.length > 0 ? [] : listPlanFaults(order, this.#currentServices)
   }
 
   /**

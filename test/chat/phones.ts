@@ -72,7 +72,8 @@ export async function openSlackPhone(): Promise<Phone> {
         const ticked = list(element.initial_options).map((option) => fields(option).value)
         return [[name, element.type === 'multi_static_select' ? [...ticked, ...value.split(',')] : value]]
       })
-      await slack.submit({ user, values: Object.fromEntries(entries) })
+      const { errors } = await slack.submit({ user, values: Object.fromEntries(entries) })
+      if (Object.keys(errors).length > 0) throw new Error(`The form was refused: ${JSON.stringify(errors)}`)
     },
     read: async () => [...messages(), ...slack.ephemerals(user)].map(read).join('\n'),
     violations: slack.violations,

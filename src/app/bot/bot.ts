@@ -250,7 +250,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   // Connect the chats.
   const completionServices = withCompletionCache(services)
   // Dialogs bypass the inbox, so they need their own routing between real clusters and students' labs.
-  const forms = routeForms(new Forms(completionServices), services, router)
+  const forms = routeForms(new Forms(completionServices, services), services, router)
   const web = await openWeb({
     config,
     environment,
