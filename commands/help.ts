@@ -35,13 +35,13 @@ const readingSteps: FirstStep[] = [
   { label: 'language', line: 'language' },
 ]
 /**
- * The buttons for a cluster's first page, which shows the first few that the user is allowed to use. Quorum's main
- * workflow comes first, in the same order as in the lab's tour.
+ * The buttons for a cluster's first page, which shows the first few that the user is allowed to use. Joining comes
+ * third because the site's next step replaces that button, and is itself a join while the cluster needs another host.
  */
 const clusterSteps: FirstStep[] = [
-  { label: 'join', line: 'cluster info', leadsTo: 'cluster join' },
   newVmStep,
   { label: 'haGroups', line: 'ha groups' },
+  { label: 'join', line: 'cluster info', leadsTo: 'cluster join' },
   ...readingSteps,
 ]
 /** The buttons for a standalone host. They leave out everything that needs a second node. */

@@ -70,11 +70,11 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
     await waitFor(`the job of ${what}`, async () => (await phone.buttons()).every(({ id }) => id !== 'cancel'))
   }
 
-  await press(['Join a host', 'Join pve3'])
+  await press(['Join pve3'])
   await decide('admin', 'confirm')
   await finish('the join', () => pve1.config.corosync?.nodes.some(({ name }) => name === 'pve3'))
 
-  await follow(['New VM'], { name: 'db1', iso: 'debian-12.iso' })
+  await follow(['Create a VM'], { name: 'db1', iso: 'debian-12.iso' })
   await finish('db1', () => findGuest('db1'))
   expect(findGuest('db1')!.keys.ide2).toContain('iso/debian-12.iso')
 

@@ -21,7 +21,7 @@ describe('help', () => {
     const help = await harness.say('help', 'admin')
 
     expect(help.text).toContain('plain words')
-    expect(linesOf(help)).toEqual(['vm disk move 100 scsi0 Storage', 'cluster info', 'vm create', 'help all'])
+    expect(linesOf(help)).toEqual(['vm disk move 100 scsi0 Storage', 'vm create', 'ha groups', 'help all'])
   })
 
   test.each(['en', 'es'] as const)(
