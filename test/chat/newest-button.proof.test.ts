@@ -128,6 +128,8 @@ class Newcomer {
   readonly #textsByCard = new Map<string, string>()
   /** A chat shows a request for a moment after it was answered. */
   readonly #answered = new Set<string>()
+  /** The cards that ended a part of the story. Their buttons, such as a drill's report, are no step of the next. */
+  readonly #goalCards = new Set<string>()
   /** What to type into a field each time that a form requires it. */
   readonly #valuesByField: Record<string, string[]>
 
@@ -147,7 +149,9 @@ class Newcomer {
     const takeStep = async (): Promise<'arrived' | 'acted' | undefined> => {
       await delay(readingPauseMs)
       const cards = await this.#readCards()
-      if (cards.some(({ text }) => goal.test(text))) return 'arrived'
+      const reached = cards.filter(({ text }) => goal.test(text))
+      for (const { id } of reached) this.#goalCards.add(id)
+      if (reached.length > 0) return 'arrived'
 
       const request = (await this.#listRequests(cards)).find(({ key }) => !this.#answered.has(key))
       if (!request) return undefined
@@ -196,7 +200,9 @@ class Newcomer {
 
     // Lines without buttons, such as the steps of a job in its thread, are only read.
     const newest = cards.findLast(({ buttons }) => buttons.length > 0)
-    const button = newest && this.#findMainButton(newest)
+    if (!newest || this.#goalCards.has(newest.id)) return requests
+
+    const button = this.#findMainButton(newest)
     if (button) requests.push({ key: this.#identifyRequest(newest, button), answer: () => this.#press(button) })
     return requests
   }

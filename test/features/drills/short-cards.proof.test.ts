@@ -102,7 +102,7 @@ test('status during a failure names the guests, and its button acknowledges', as
 
   const shown = await ask('status', /^Cluster main: pve1 offline, Win11 and db are affected$/)
 
-  expect(listLabels(shown)).toEqual(['Acknowledge', 'Details'])
+  expect(listLabels(shown)).toEqual(['Acknowledge', 'Power on pve1', 'If pve1 stays down', 'Details'])
   expect(listFieldNames(shown).slice(0, 3)).toEqual(['What happens next', 'What to do', 'Quorum'])
   expect(listFieldNames(shown)).not.toContain('Jobs')
 
