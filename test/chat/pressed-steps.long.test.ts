@@ -50,20 +50,27 @@ test.for(chats)('%s: a step that is taken loses its button', async (chat, contex
   await waitUntilGone(shutDown)
   expect(await listIds(shutDown)).toContain((await findButton('run.vm.reboot')).id)
 
-  // A form takes its step when it is sent. "New group" can serve again, unlike "Change web".
+  // A form takes its step when it is sent. "New group" is the next step while there is no group.
+  await phone.type('ha group list')
+  const createFirst = await findButton('run.form.ha.group.create')
+  await createFirst.press('admin')
+  await phone.submit({ name: 'web', nodes: 'pve1' })
+  await waitFor('the group', async () => (await phone.read()).includes('group web saved'))
+  await waitUntilGone(createFirst)
+
+  // After that it can serve again, unlike "Change web".
   await phone.type('ha group list')
   const create = await findButton('run.form.ha.group.create')
   await create.press('admin')
-  await phone.submit({ name: 'web', nodes: 'pve1' })
-  await waitFor('the group', async () => (await phone.read()).includes('group web saved'))
-  expect(await listIds(create)).toContain(create.id)
+  await phone.submit({ name: 'db', nodes: 'pve1' })
+  await waitFor('the second group', async () => (await phone.read()).includes('group db saved'))
 
-  await phone.type('ha group list')
   const change = await waitFor('Change', async () =>
     (await phone.buttons()).find(({ label }) => /^Change web/.test(label)),
   )
   await change.press('admin')
   await phone.submit({ nodes: 'pve2' })
   await waitUntilGone(change)
+  expect(await listIds(create)).toContain(create.id)
   expect(phone.violations).toEqual([])
 })
