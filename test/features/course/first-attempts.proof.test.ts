@@ -77,7 +77,7 @@ describe('the way through a lesson', () => {
   test('with equal weights the totals are 17, 16 and 14', async () => {
     await say('lección 2')
     const card = await say('aprender comparar')
-    expect(card.table?.rows.at(-1)?.slice(2)).toEqual(['17', '16', '14'])
+    expect(card.table?.rows.at(-1)?.slice(1)).toEqual(['17', '16', '14'])
     expect(card.image?.url).toMatch(/^data:image\/png/)
   })
 
