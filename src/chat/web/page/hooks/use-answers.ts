@@ -65,8 +65,11 @@ function listAnswers({ card, earlierIds }: Press, threads: readonly Thread[]): C
   const answers = inThread.length > 0 ? inThread : newCards.slice(0, 1)
 
   // The conversation has moved on if a user has typed something or an unrelated card, such as an incident, has arrived.
-  // Ignore cards with a `request`, because the click itself may have posted one, as "Ask an admin" does.
-  const isUnrelated = (other: ChatMessage): boolean => !answers.includes(other) && other.message.request === undefined
+  const isUnrelated = (other: ChatMessage): boolean => !answers.includes(other) && !mayComeFromClick(other)
   const hasMovedOn = answers.some(({ author }) => author !== 'quorum') || newCards.some(isUnrelated)
   return hasMovedOn ? undefined : answers
 }
+
+/** Returns whether a card is for a command, or is an open request to run one, which "Ask an admin" posts. */
+const mayComeFromClick = ({ message: { request, quote, state } }: ChatMessage): boolean =>
+  request !== undefined || (quote !== undefined && state === 'waiting')
