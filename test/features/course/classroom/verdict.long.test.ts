@@ -80,7 +80,9 @@ describe('a student who has failed a challenge and the exam', () => {
 
     expect(table!.columns).toEqual(['Lesson', 'Guided part', 'Challenge'])
     expect(table!.rows[0]!.slice(1)).toEqual(['✅ passed', '6/10'])
-    expect(fields!.filter(({ weight }) => weight)).toEqual([{ name: 'Challenge 1', value: explanation, weight: 'detail' }])
+    expect(fields!.filter(({ weight }) => weight)).toEqual([
+      { name: 'Challenge 1', value: explanation, weight: 'detail' },
+    ])
     expect(table!.marks!.map((row) => row[2]!.tone)).toEqual(['warning', 'good'])
     expect(fields![3]).toEqual({ name: 'Exam', value: '0/10', tone: 'warning' })
     expect(text).toMatch(/pass mark is 7 of 10.*Exam: not passed.*`\/pve learn exam result`/s)
