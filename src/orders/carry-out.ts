@@ -6,6 +6,7 @@
  * skips the action.
  */
 
+import type { AuditedGuest } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { type ActionPlan, type ChangePlan, type JobPlan, listWarningTexts } from '../core/command.ts'
 import { type Message, opensForm } from '../core/message.ts'
@@ -71,7 +72,7 @@ async function queueJob(change: AllowedChange<JobPlan>, services: DispatchServic
   const card = describeQueuedJob(job, services.strings[order.language], services.now())
   await showChange(order, card, CardStage.queued, services)
 
-  const offeredButtons = await findOfferedButtons(job, plan, services)
+  const offeredButtons = await findOfferedButtons(job, plan, guests, services)
   if (offeredButtons.length > 0) job.offeredButtons = offeredButtons
   await services.enqueue(job)
 }
@@ -83,6 +84,7 @@ async function queueJob(change: AllowedChange<JobPlan>, services: DispatchServic
 async function findOfferedButtons(
   job: OrderedJob,
   { startedVmids = [] }: JobPlan,
+  guests: readonly AuditedGuest[],
   services: DispatchServices,
 ): Promise<PressedButton[]> {
   const { catalogue, outbox, work } = services
@@ -97,8 +99,10 @@ async function findOfferedButtons(
     const isStart = entry?.path.endsWith(' start') === true && startedVmids.includes(Number(vmid))
     return isStart || entry?.command === catalogue.commandAt(job.path)
   }
+  // The job that created a guest only has its name, unless the user chose the VMID.
+  const guestNames = new Set([...vmids, ...guests.map(({ name }) => name?.toLowerCase())])
   const isAboutSameGuest = ({ path, subjects: { changes, uses } }: OwnOrder): boolean =>
-    path !== job.path && [...changes, ...uses].some((subject) => vmids.has(subject.replace('guest:', '')))
+    path !== job.path && [...changes, ...uses].some((subject) => guestNames.has(subject.replace('guest:', '')))
 
   const earlierJobs = (await work.listEnded(job.cluster, isAboutSameGuest)).slice(0, maxSearchedCards)
   const cards = await Promise.all(earlierJobs.map(({ card }) => outbox.find(card)))

@@ -54,25 +54,29 @@ describe('a line waits', () => {
 })
 
 test.each([
-  ['vm start', 215],
-  ['ha add', 216],
-])("a new VM's Start button goes when `%s` starts it, and returns if that is cancelled", async (command, vmid) => {
-  const creation = await type(`${create(`later${vmid}`)} vmid:${vmid}`.replace('disk:1G', 'disk:Storage:1G'))
-  await withWorker(() => cardIn(creation.id, 'ok'))
-  const waitForButton = (isShown: boolean) =>
-    bot.card(
-      ({ actions = [] }, { id }) =>
-        id === creation.id && actions.some(({ line }) => line === `vm start ${vmid}`) === isShown,
-      'the Start button to change',
-    )
-  await waitForButton(true)
+  ['vm start', 'later1', ''],
+  ['vm start', 'later2', ' vmid:215'],
+  ['ha add', 'later3', ''],
+])(
+  "a new VM's Start button goes with `%s %s`, and returns if that is cancelled",
+  async (command, name, vmidArgument) => {
+    const creation = await type(`${create(name)}${vmidArgument}`.replace('disk:1G', 'disk:Storage:1G'))
+    await withWorker(() => cardIn(creation.id, 'ok'))
+    const waitForButton = (isShown: boolean) =>
+      bot.card(
+        ({ actions = [] }, { id }) =>
+          id === creation.id && actions.some(({ line }) => line?.startsWith('vm start ')) === isShown,
+        'the Start button to change',
+      )
+    await waitForButton(true)
 
-  const start = await type(`${command} later${vmid}`)
-  await waitForButton(false)
+    const start = await type(`${command} ${name}`)
+    await waitForButton(false)
 
-  await bot.click('operator', start.id, 'cancel')
-  await waitForButton(true)
-})
+    await bot.click('operator', start.id, 'cancel')
+    await waitForButton(true)
+  },
+)
 
 describe('a precaution that is typed under a question', () => {
   test('runs first, and the confirmed order goes on after it without another question', async () => {
