@@ -108,7 +108,7 @@ test('a migration that is killed halfway is finished by the next start', async (
 
 /** The keys that format 5 rewrites in these recordings. The format-5 tests check what it does to them. */
 const rewrittenKeys =
-  /^quorum:(?:format$|incidents:(?:clusters$|verdicts-since:)|health-report:|ups$|lane|chan|card:(?!c-planted))/
+  /^quorum:(?:format$|incidents:(?:clusters$|verdicts-since:)|health-report:|ups$|lane|chan|card-reviews$|card:(?!c-planted))/
 const withoutRewritten = (keys: object) => Object.entries(keys).filter(([key]) => !rewrittenKeys.test(key))
 
 test('data of format 2 only gets the changes of format 5', async () => {
