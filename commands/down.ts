@@ -150,7 +150,7 @@ function buildFields(facts: DownFacts, context: ReplyContext): Field[] {
 function buildButtons(facts: DownFacts, context: ReplyContext): Action[] {
   const { translate } = context
   const { offlineNodes, downGuests, groups, deadNodeAdvice } = facts
-  // Offer the same button as the incidents that have left guests stopped.
+  // If an incident has left guests stopped, reuse its Start button, so that both cards offer the same step.
   const incidentSteps = facts.incidents.flatMap((incident) => describeSituation(incident, context).commands)
   const startSteps = incidentSteps.filter(({ line }) => /^(?:vm|ct) start /.test(line))
   const nodeSteps = offlineNodes.map((name) => ({ line: `why ${name}`, label: translate('why', { name }) }))

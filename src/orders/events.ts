@@ -33,7 +33,7 @@ export interface TypedLine {
   follows?: readonly string[] | undefined
   /** If the user pasted several commands at once, the text of the lines after this one. See `Order.laterLines`. */
   laterLines?: readonly string[]
-  /** Set if the user entered the line's values in a dialog. A wrong value then brings the form back. */
+  /** Set if the user entered the line's values in a dialog. If one is invalid, we show the form again. */
   isFromForm?: true
   /** The user's language tags on the platform, such as `es-EC`, in order of preference. */
   locales: string[]

@@ -131,7 +131,7 @@ function repairArgument(hint: string, refusal: Refusal, catalogue: Catalogue): {
   return { hint: isWholeHint ? suggestion.line : hint, found: [suggestion] }
 }
 
-/** Returns the suggested commands that the hint spells out, and that can be sent as they are. */
+/** Returns the suggested commands that appear in the hint's text and need no further arguments. */
 export const listCompleteLines = (suggestions: readonly Suggestion[], hint: string): string[] =>
   suggestions.filter(({ isComplete, line }) => isComplete && hint.includes(line)).map(({ line }) => line)
 

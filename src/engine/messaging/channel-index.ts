@@ -36,7 +36,7 @@ if from and redis.call('ZCOUNT', KEYS[1], '-inf', '(' .. from) > 0 then return {
 return {ids}`
 
 /**
- * Builds the index anew. A message that has changed since it was read keeps the links that its change has written.
+ * Rebuilds the index. A message that has changed since it was read keeps the links that its change has written.
  * KEYS: order, times, posted, links. ARGV: `id, seq, links` for each message that has links.
  */
 const rebuildScript = `

@@ -1049,7 +1049,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const oldReply = fixture.say({ title: 'old reply', state: 'info', thread })
     sayMany(60)
     const page = await open()
-    const orphan = fixture.say({ title: 'reply to a card that is gone', state: 'info', thread: 'gone' })
+    const orphan = fixture.say({ title: 'reply to a deleted card', state: 'info', thread: 'gone' })
     const question = fixture.say({ ...samples.confirm, thread })
     await card(page, orphan).waitFor()
     await page.getByRole('button', { name: 'A question waits above' }).waitFor()

@@ -65,7 +65,7 @@ export class Subscription {
     this.reconnect()
   }
 
-  /** Connects anew. A hidden page stays disconnected, because browsers only allow six connections per server. */
+  /** Reconnects. A hidden page stays disconnected, because browsers only allow six connections per server. */
   readonly reconnect = (): void => {
     this.#disconnect()
     if (document.visibilityState === 'visible') void this.#connect()

@@ -153,7 +153,7 @@ class AutoScroller {
     }
   }
 
-  /** Starts following the response if the user clicked one of a card's buttons. */
+  /** If the user clicked a button of a card, prepares to scroll to the reply when it arrives. */
   readonly followClick = ({ target }: Event): void => {
     const cardId = (target as Element).closest('.actions button')?.closest('article')?.dataset.id
     if (cardId === undefined) return
