@@ -33,6 +33,7 @@ export interface Volume {
 }
 
 export interface Task {
+  upid: string
   type: string
   id: string
   user: string
@@ -161,6 +162,11 @@ export class Witness {
 
   listRunningTasksOn(node: string): Promise<Task[]> {
     return this.get(`/nodes/${node}/tasks?source=active`)
+  }
+
+  async readTaskLog(node: string, { upid }: Task): Promise<string> {
+    const lines = await this.get<{ t: string }[]>(`/nodes/${node}/tasks/${encodeURIComponent(upid)}/log`)
+    return lines.map(({ t }) => t).join('\n')
   }
 
   /** Lists a storage's volumes. Uses the `act` token, because Proxmox hides guest disks from a read-only auditor. */

@@ -71,17 +71,23 @@ async function tryToCancel(stage: Stage, moment: (typeof cancelMoments)[number])
   const name = nameVm(stage)
   const before = await readVm(stage, name)
   const [source, target] = before?.node === home ? [home, away] : [away, home]
-  const isMigrating = async () =>
-    (await witness.listRunningTasksOn(source)).some(
+  const findTask = async () =>
+    (await witness.listRunningTasksOn(source)).find(
       ({ type, id }) => type === 'qmigrate' && Number(id) === before?.vmid,
     )
+  // Until it starts the VM on the target, Proxmox makes queries whose errors it ignores, and it ignores a stop that
+  // interrupts one of them too. It then kills the task after 5 seconds, and only root can remove the VM's lock.
+  const isReadyToStop = async () => {
+    const task = await findTask()
+    return task !== undefined && (await witness.readTaskLog(source, task)).includes('on remote node')
+  }
 
   const cardId = await first.type(`vm migrate ${name} ${target}`)
-  if (moment === 'during the task') await first.watch(cardId, isMigrating)
+  if (moment === 'during the task') await first.watch(cardId, isReadyToStop)
   const card = await first.cancel(cardId)
 
   const vm = await readVm(stage, name)
-  const idleFacts = { 'the task has ended': !(await isMigrating()), 'the VM is unlocked': !vm?.lock }
+  const idleFacts = { 'the task has ended': !(await findTask()), 'the VM is unlocked': !vm?.lock }
   if (vm?.node === target) {
     judge(card, { ...idleFacts, 'the VM runs': runsOn(vm, target) }, { 'the new node': target })
     return 'too-late'
