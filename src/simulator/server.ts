@@ -207,7 +207,10 @@ async function handleRequest(api: Api, node: SimNode, request: IncomingMessage, 
     const auth = await identify(api, node, call)
     const sent = await readParams(request, method, target.query)
 
-    const runHandler = () => dispatch(api, node, call, auth, sent)
+    const runHandler = async () => {
+      await catchUp(api, node)
+      return dispatch(api, node, call, auth, sent)
+    }
     const { intercept } = api.sim
     const intercepted = { ...call, params: sent.params, socket: request.socket }
     const reply = await (intercept ? intercept(intercepted, runHandler) : runHandler())
@@ -220,6 +223,20 @@ async function handleRequest(api: Api, node: SimNode, request: IncomingMessage, 
     // Drain any unread body, which would otherwise block the connection.
     request.resume()
   }
+}
+
+/**
+ * Runs the timers that have become due while this process was busy. A stall of a second is over a minute on a fast
+ * clock, so a request that came before those timers would find that HA has stopped writing its status.
+ */
+async function catchUp({ sim }: Api, node: SimNode): Promise<void> {
+  // A paused clock only runs timers when a test advances it.
+  if (sim.clock.speed === 0) return
+
+  const wasRunning = isRunning(node)
+  await sim.clock.advance(0)
+  // One of the timers may have shut the node down, and then the request has come too late to be carried out.
+  if (wasRunning && !isRunning(node)) throw new PveFault(595, 'Connection refused', { bare: true })
 }
 
 /**
