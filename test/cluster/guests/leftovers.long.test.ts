@@ -94,6 +94,19 @@ test.each([
   expect(left).not.toContain('storage delete')
 })
 
+test('a lock that a failed migration leaves is named, with the command that removes it', async () => {
+  await new Channel(chat).done('vm create stuck vmid:705 node:pve1 storage:Storage disk:1G')
+  beforeCall = ({ method, path }) => {
+    if (method === 'GET' || !path.endsWith('/migrate')) return
+    guestsOf(installation).find(({ vmid }) => vmid === 705)!.config.lock = 'migrate'
+    throw fail('got timeout')
+  }
+
+  expect(await typeAndReadLeft('vm migrate stuck pve2')).toContain(
+    'It is locked (migrate). If no task is using it: `vm unlock 705`',
+  )
+})
+
 test('a deleted disk is reported as deleted although one read afterwards fails', async () => {
   await createVmWithUnusedDisk('once')
   failListsAfterChange(1)
