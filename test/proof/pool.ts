@@ -14,8 +14,8 @@ export interface Task {
   isIdle: boolean
 }
 
-/** A case that takes longer than this is considered hung. */
-const timeoutMs = 20 * 60_000
+/** A case that takes longer than this is considered hung. The slowest, the whole access sweep, needs half an hour. */
+const timeoutMs = 60 * 60_000
 /** Use two processes per core, because cases spend half their time waiting for timers. */
 const processCount = availableParallelism() * 2
 
