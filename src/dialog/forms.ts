@@ -123,8 +123,8 @@ export class Forms {
    * the command. The form follows the caller's `values`. Without them, it is prefilled with what the user last sent.
    */
   async reopen({ card, identity, plan, values }: Omit<Caller, 'target'>): Promise<OpenForm | undefined> {
-    const pending = await this.#findPending(card)
-    if (!pending || !this.#services.access.samePerson(identity, pending.order.requester)) return undefined
+    const pending = await this.#findOwnPending(card, identity)
+    if (!pending) return undefined
 
     const { kind, order, nameToType } = pending
     if (nameToType !== undefined) return { ...(await this.#buildNameForm(order, nameToType)), plan }
@@ -135,6 +135,11 @@ export class Forms {
     // If the last submission was rejected, the card has a copy of the form with the values that were sent.
     const faults = error?.fields
     return { ...(await this.#buildArgumentForm(order, faults && form?.fields)), faults }
+  }
+
+  /** Returns whether the caller may see a card's form, whose options can name what only its requester's role covers. */
+  async mayOpen({ card, identity }: Pick<Caller, 'card' | 'identity'>): Promise<boolean> {
+    return (await this.#findOwnPending(card, identity)) !== undefined
   }
 
   async #fillDraft(order: Order, entered: Record<string, string>): Promise<Order> {
@@ -208,6 +213,11 @@ export class Forms {
   async #findWaitingOrder(card: string): Promise<Order | undefined> {
     const pending = await this.#findPending(card)
     return pending?.kind === 'form' ? pending.order : undefined
+  }
+
+  async #findOwnPending(card: string, identity: Identity): Promise<PendingOrder | undefined> {
+    const pending = await this.#findPending(card)
+    return pending && this.#services.access.samePerson(identity, pending.order.requester) ? pending : undefined
   }
 
   /** Returns the card's pending request, unless it has expired or its command no longer exists. */

@@ -109,6 +109,9 @@ test('the form of a group fills itself once the group is chosen, and only for it
 
   expect((await reopen('web:admin'))?.fields).toContainEqual(expect.objectContaining({ value: 'pve1:2,pve2' }))
   expect(await reopen('web:operator')).toBeUndefined()
+
+  const mayOpen = (identity: string) => new Forms(harness.services).mayOpen({ card, identity })
+  expect([await mayOpen('web:admin'), await mayOpen('web:operator')]).toEqual([true, false])
 })
 
 test('a typed list stays chosen, also what the cluster does not have', async () => {

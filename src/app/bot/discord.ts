@@ -141,6 +141,7 @@ async function connect(parts: Dependencies): Promise<DiscordConnection> {
     findRequester: async (job) => (await runtime.jobStore.record(job))?.requester,
     note,
     prepareForm: (click) => parts.forms.prepare(click),
+    mayOpenForm: (caller) => parts.forms.mayOpen(caller),
     cardKeys: createCardKeys((event) => recordCrypto.name(event)),
     now: steadyNow,
     log,

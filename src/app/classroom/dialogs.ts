@@ -51,6 +51,7 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
       return (await findStudentForms(event.identity))?.prepare(inConversation(event))
     },
     reopen: async (caller) => (await findCardForms(caller.card))?.reopen(caller),
+    mayOpen: async (caller) => (await findCardForms(caller.card))?.mayOpen(caller) ?? false,
     check: async (card, sent) => (await findCardForms(card))?.check(card, sent) ?? {},
     choices: async (caller, field, typed) => (await findCardForms(caller.card))?.choices(caller, field, typed) ?? [],
     waits: async (card) => (await findCardForms(card))?.waits(card) ?? false,

@@ -61,7 +61,8 @@ export async function handleButton(interaction: ButtonInteraction, ports: Listen
 export async function handleMoreMenu(interaction: StringSelectMenuInteraction, ports: ListenPorts): Promise<void> {
   const submitId = interaction.customId.slice(moreMenu.length)
   const card = readButtonId(submitId)?.card ?? ''
-  const form = await bestEffort(withTimeLimit(lookupTimeoutMs, findCardForm(card, ports)), 'the person is told')
+  const lookup = withTimeLimit(lookupTimeoutMs, findCardForm(interaction, ports, card))
+  const form = await bestEffort(lookup, 'the person is told')
   if (form) {
     const customId = withOpeningId(submitId, interaction)
     await interaction.showModal(modal(form.title, customId, form.fields, interaction.values, form.language))
@@ -71,7 +72,7 @@ export async function handleMoreMenu(interaction: StringSelectMenuInteraction, p
   }
 
   // Read the card again, so that clearing the menu doesn't bring back a form that has just been closed.
-  if (await findCardForm(card, ports)) await clearMenu(interaction, card, ports.tokens)
+  if ((await ports.card(card))?.message.form) await clearMenu(interaction, card, ports.tokens)
 }
 
 /**
@@ -116,10 +117,17 @@ async function findForm(
   { action, card }: Pick<Click, 'action' | 'card'>,
 ): Promise<FoundForm | undefined> {
   if (action === 'note') return ports.note({ ...callerOf(interaction), card })
-  return action === 'form.submit' ? findCardForm(card, ports) : undefined
+  return action === 'form.submit' ? findCardForm(interaction, ports, card) : undefined
 }
 
-async function findCardForm(card: string, ports: ListenPorts): Promise<FoundForm | undefined> {
+/** Returns the form stored on a card, but only to its requester. Anyone in the channel can press a card's buttons. */
+async function findCardForm(
+  interaction: ButtonInteraction | StringSelectMenuInteraction,
+  ports: ListenPorts,
+  card: string,
+): Promise<FoundForm | undefined> {
+  if (!(await ports.mayOpenForm({ card, identity: callerOf(interaction).identity }))) return undefined
+
   const { message, language } = (await ports.card(card)) ?? {}
   if (!message?.form) return undefined
 

@@ -32,6 +32,8 @@ export interface ListenPorts {
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   /** Returns the form that a `formButton` opens. */
   prepareForm(click: Click): Promise<OpenForm | undefined>
+  /** Returns whether the user may open the form that a card is waiting for. */
+  mayOpenForm(caller: Pick<Click, 'card' | 'identity'>): Promise<boolean>
   cardKeys: CardKeys
   tokens: InteractionTokens
   membership: DiscordMembership

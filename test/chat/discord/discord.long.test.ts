@@ -198,6 +198,18 @@ describe('what people do', () => {
       expect(onCard.message.edits).toBe(0)
     })
 
+    test('opens for nobody but its requester, neither by its button nor by More options', async () => {
+      const { discord, forms, clicked, onCard } = await openForm()
+      forms.mayOpenForm = async ({ identity }) => identity === `discord:${discord.users.ana}`
+
+      await discord.pick({ ...onCard, user: 'eva', values: ['b'] })
+      await discord.click({ ...onCard, user: 'eva' })
+
+      await discord.until(() => clicked[0])
+      expect(discord.modal('eva')).toBeUndefined()
+      expect(clicked).toMatchObject([{ identity: `discord:${discord.users.eva}`, action: 'form.submit' }])
+    })
+
     test('has a fault at its field when it is opened again', async () => {
       const { discord, cards, onCard, shownFields } = await openForm()
       const error = { code: 'bad-argument', says: 'Too big.', hint: '', fields: { e: 'Too big.' } }

@@ -60,8 +60,8 @@ export interface Adapter {
   deliveries: string[]
   /** The stored messages by key, which the adapter looks up for forms and thread names. */
   cards: Map<string, { message: Message; target?: string }>
-  /** The lookups of the forms that buttons open. They find none until a test replaces them. */
-  forms: Pick<ListenPorts, 'note' | 'prepareForm'>
+  /** The lookups of the forms that buttons open. Until a test replaces them, they find only a card's stored form. */
+  forms: Pick<ListenPorts, 'note' | 'prepareForm' | 'mayOpenForm'>
   logged: string[]
   /** Set `isGone` to make writes to the inbox fail. */
   redis: { isGone: boolean }
@@ -122,7 +122,11 @@ export async function connect(
   const log = { info: () => {}, warn: recordLog, error: recordLog }
   const inbox = memoryInbox()
   const cards: Adapter['cards'] = new Map()
-  const forms: Adapter['forms'] = { note: async () => undefined, prepareForm: async () => undefined }
+  const forms: Adapter['forms'] = {
+    note: async () => undefined,
+    prepareForm: async () => undefined,
+    mayOpenForm: async () => true,
+  }
   const cluster = { hangs: false }
   const channels: Adapter['channels'] = {}
   const access = { token: new Secret(discord.token), guilds, apiUrl: discord.apiUrl }
@@ -138,6 +142,7 @@ export async function connect(
     card: async (key) => cards.get(key),
     findRequester: async () => requester && `discord:${discord.users[requester]}`,
     prepareForm: (click) => forms.prepareForm(click),
+    mayOpenForm: (caller) => forms.mayOpenForm(caller),
     note: (click) => forms.note(click),
     cardKeys,
     now,
