@@ -97,6 +97,13 @@ const guestCases: GuardCase[] = [
     given: inTurn((site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }), takeSnapshot),
     beforeConfirm: inTurn(deleteSnapshot, takeSnapshot),
   },
+  // The snapshot begins in the same second as the question, as when both lines have waited for one job.
+  {
+    code: 'another-snapshot',
+    line: 'vm delsnapshot node:pve3 name:clean',
+    given: (site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }),
+    beforeConfirm: takeSnapshot,
+  },
   {
     code: 'has-clones',
     line: 'vm delete web',

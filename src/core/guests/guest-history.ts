@@ -10,7 +10,7 @@ import { bestEffort } from '../observed.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
-type Task = Awaited<ReturnType<ProxmoxPort['tasks']>>[number]
+export type Task = Awaited<ReturnType<ProxmoxPort['tasks']>>[number]
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 
 /** A point in time at which a VMID was freed or assigned to a guest. */

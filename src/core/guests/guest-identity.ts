@@ -12,7 +12,7 @@ import type { SeenGuests } from '../order.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readResources } from './find.ts'
-import { isSameGuestSince, readVmidEvents } from './guest-history.ts'
+import { isSameGuestSince, readVmidEvents, type Task } from './guest-history.ts'
 
 /**
  * The cluster's task list keeps about 25 finished tasks per node. If we find fewer recent tasks than this for a node,
@@ -24,13 +24,11 @@ const truncationThreshold = 20
  * Returns `false` if the cluster's recent tasks prove that nothing was replaced. This is the usual case and costs a
  * single request. `true` means that the full task history must be checked.
  */
-async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot }: SeenGuests): Promise<boolean> {
-  if (vmids.length === 0) return false
-
+function mayBeReplaced(recentTasks: readonly Task[], { vmids, atSeconds, snapshot }: SeenGuests): boolean {
   const replacingTypes =
     snapshot === undefined ? /^(?:qm|vz)(?:destroy|create)$/ : /^(?:qm|vz)(?:destroy|create|snapshot)$/
   const recentCountByNode = new Map<string, number>()
-  for (const { node, type, id, starttime, endtime = starttime } of await proxmox.clusterTasks()) {
+  for (const { node, type, id, starttime, endtime = starttime } of recentTasks) {
     if (starttime >= atSeconds && replacingTypes.test(type) && vmids.includes(Number(id))) return true
     if (endtime >= atSeconds) recentCountByNode.set(node, (recentCountByNode.get(node) ?? 0) + 1)
   }
@@ -42,11 +40,23 @@ async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot 
 /** Returns the creation time in seconds from the `meta` entry of a VM's configuration, or 0 if there is none. */
 const readCreationTime = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
 
+/**
+ * Returns whether the guest began a snapshot in that second and finished it later. Proxmox's times are whole seconds,
+ * so only the task's end shows that a user can't have seen such a snapshot yet.
+ */
+const wasTakingSnapshot = (recentTasks: readonly Task[], vmid: number, atSeconds: number): boolean =>
+  recentTasks
+    .filter(({ type, id }) => /^(?:qm|vz)snapshot$/.test(type) && Number(id) === vmid)
+    .some(({ starttime, endtime = Number.POSITIVE_INFINITY }) => starttime === atSeconds && endtime > atSeconds)
+
 /** Returns an error for each VMID whose guest or snapshot has been replaced since the user saw it. */
 async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<UserError[]> {
-  if (!(await mayBeReplaced(proxmox, seen))) return []
-
   const { vmids, atSeconds, snapshot } = seen
+  if (vmids.length === 0) return []
+
+  const recentTasks = await proxmox.clusterTasks()
+  if (!mayBeReplaced(recentTasks, seen)) return []
+
   const resources = await readResources(proxmox)
   const eventsByVmid = await readVmidEvents(proxmox, resources, vmids)
   const guests = resources.guests.filter(({ vmid }) => vmids.includes(vmid))
@@ -64,8 +74,9 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
     }
 
     if (snapshot === undefined || isOffline) return []
+    const lastSeenSecond = wasTakingSnapshot(recentTasks, vmid, atSeconds) ? atSeconds - 1 : atSeconds
     const isNewer = (await proxmox.snapshots(guest)).some(
-      (candidate) => candidate.name === snapshot && candidate.takenAt > atSeconds,
+      (candidate) => candidate.name === snapshot && candidate.takenAt > lastSeenSecond,
     )
     return isNewer ? [new UserError('another-snapshot', { vmid, snapshot })] : []
   })
