@@ -48,9 +48,8 @@ export function orderNodes(nodes: readonly NodePlace[]): NodeOrder {
     return hasMonitors && !node.isCephMonitor && !isNeededToTheEnd ? waveNumbers.early : waveNumbers.last
   }
 
-  const ownHostLast = nodes.toSorted((a, b) => Number(a.runsQuorum) - Number(b.runsQuorum))
   const waves = Object.values(waveNumbers).map((wave) =>
-    ownHostLast.filter((node) => findWave(node) === wave).map(({ name }) => name),
+    nodes.filter((node) => findWave(node) === wave).map(({ name }) => name),
   )
   return {
     waves: waves.filter((wave) => wave.length > 0),

@@ -20,6 +20,8 @@ export interface NodePlan extends NodeOrder {
   watchdogs?: Watchdogs
   /** Exposed nodes that are shut down, and waited for, before the waves begin. */
   firstNodes?: string[]
+  /** The node that Quorum itself runs on, if any. */
+  ownNode?: string | undefined
 }
 
 const callOptions = { wait: 'probe' } as const
@@ -55,7 +57,7 @@ export async function readNodePlan(
     isDirect: directNodes.includes(name),
     runsQuorum: name === ownNode,
   }))
-  const order = orderNodes(places)
+  const order = { ...orderNodes(places), ownNode }
   // If a watchdog may reset some nodes, move as many of them as the votes allow ahead of the waves.
   if (watchdogs.exposedNodes.length === 0) return { ...order, watchdogs }
 

@@ -25,6 +25,7 @@ import type { Urgency } from '../../../cluster/nodes/guard/task-wait.ts'
 import { Cancelled, Unavailable } from '../../../core/errors.ts'
 import { hasQuorum, isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
+import { tryWithin } from '../../../core/time-limit.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import { isLastMinute } from './battery.ts'
 import { type NodePlan, readWatchdogs } from './node-plan.ts'
@@ -73,6 +74,8 @@ export type NodeEnd =
 const maxCommandAttempts = 3
 /** How long a command may take to show an effect. A node keeps responding until its HA service finishes its round. */
 const appearTimeoutMs = 30_000
+/** How long our own node waits for the rest of its wave. It may lose quorum meanwhile, and reset after a minute. */
+const ownNodeWaitMs = 5000
 const firstWaveTimeoutMs = 90_000
 const downTimeoutMs = 300_000
 /** We need several silent probes in a row, since a busy node can miss a request and a stopping API resets it. */
@@ -193,8 +196,14 @@ export class NodeStopper {
     await this.#shutdown.save()
 
     const nodes = this.#nodes.filter(({ name }) => wave.includes(name))
-    nodes.sort((a, b) => wave.indexOf(a.name) - wave.indexOf(b.name))
-    await Promise.all(nodes.map((node) => this.#command(node)))
+    const ownNode = nodes.find(({ name }) => name === this.#plan.ownNode)
+    const others = Promise.all(nodes.filter((node) => node !== ownNode).map((node) => this.#command(node)))
+    if (ownNode) {
+      // We go down with our own node, so let the others answer first.
+      await tryWithin(ownNodeWaitMs, () => others)
+      await this.#command(ownNode)
+    }
+    await others
   }
 
   /**

@@ -16,8 +16,8 @@ const node = (name: string, place: Partial<NodePlace> = {}): NodePlace => ({
 })
 
 describe('the order of the nodes', () => {
-  test('without Ceph all go together, and the host of Quorum is the last of them', () => {
-    expect(orderNodes([node('a', { runsQuorum: true }), node('b'), node('c')]).waves).toEqual([['b', 'c', 'a']])
+  test('without Ceph all go in one wave, also the host of Quorum', () => {
+    expect(orderNodes([node('a', { runsQuorum: true }), node('b'), node('c')]).waves).toEqual([['a', 'b', 'c']])
   })
 
   test('monitors go after the others, together with the host of Quorum', () => {

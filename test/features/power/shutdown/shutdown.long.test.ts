@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { cutNetwork, cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { nodeByName } from '../../../../src/simulator/model/model.ts'
@@ -251,7 +252,9 @@ describe('the nodes', () => {
     harness.power.ownPlace = { kind: 'guest', vmid: 100 }
     const commanded: string[] = []
     const { hostPower } = harness.proxmox
-    harness.proxmox.hostPower = (node, command, options) => {
+    harness.proxmox.hostPower = async (node, command, options) => {
+      // One request takes longer to leave, as on a busy machine.
+      if (node === 'pve3') await delay(100)
       commanded.push(node)
       return hostPower(node, command, options)
     }
