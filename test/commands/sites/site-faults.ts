@@ -67,6 +67,8 @@ function findIrrelevantTexts(
   { words, askedBy }: { words: RegExp; askedBy: RegExp },
 ): string[] {
   if (referenceLine.test(line) || askedBy.test(line)) return []
+  // Earlier examples may have created HA groups. Their owner has asked for HA, so the list may offer to fill them.
+  if (line === 'ha rules' && card.table) return []
 
   // For `help`, only check which commands it offers. Their summaries and the topics are the same on every site.
   if (line === 'help')
