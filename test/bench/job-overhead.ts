@@ -20,7 +20,7 @@ import { onRequests, type Seen } from './requests.ts'
 const rounds = 20
 const warmUps = 3
 const earlierJobCount = 5000
-const maxRatioToFloor = 2.5
+const maxRatioToFloor = 2
 const maxRatioWithHistory = 1.5
 /** Simulated seconds a second, so that a job is over soon after its POST. */
 const speed = 50
