@@ -97,11 +97,14 @@ const guestCases: GuardCase[] = [
     given: inTurn((site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }), takeSnapshot),
     beforeConfirm: inTurn(deleteSnapshot, takeSnapshot),
   },
-  // The snapshot begins in the same second as the question, as when both lines have waited for one job.
+  // The snapshot begins in the question's second, as when both lines have waited for one job, and ends in the next.
   {
     code: 'another-snapshot',
     line: 'vm delsnapshot node:pve3 name:clean',
-    given: (site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }),
+    given(site) {
+      site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } })
+      return site.wait(1.9 - (site.cluster.clock.now() % 1))
+    },
     beforeConfirm: takeSnapshot,
   },
   {
