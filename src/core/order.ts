@@ -352,4 +352,9 @@ export interface SeenGuests {
   atSeconds: number
   /** The name of the guests' snapshot, if the order also refers to one. */
   snapshot?: string | undefined
+  /**
+   * The guests that didn't have that snapshot when users were asked. Proxmox's times are whole seconds, so `atSeconds`
+   * can't tell whether a snapshot of that very second was taken before the question or after it.
+   */
+  withoutSnapshot?: number[] | undefined
 }

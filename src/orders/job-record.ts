@@ -42,7 +42,7 @@ export async function buildJob(
     node: plan.node,
     // After a crash, the job searches for its Proxmox task from this time onwards.
     since: nodeNowSeconds - waitedSeconds,
-    seen: { ...guests, atSeconds: nodeNowSeconds },
+    seen: { ...guests, atSeconds: nodeNowSeconds, withoutSnapshot: order.seen?.withoutSnapshot },
 
     // What users have agreed to. A later plan is compared with it.
     plan: planHash(order, plan, services),

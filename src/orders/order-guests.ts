@@ -10,7 +10,7 @@ import { z } from 'zod'
 import type { AuditedGuest } from '../core/audit.ts'
 import type { ChangePlan } from '../core/command.ts'
 import { findVmidsByName, type Guest, readResources } from '../core/guests/find.ts'
-import { findReplacedGuests, requireSameGuests } from '../core/guests/guest-identity.ts'
+import { findReplacedGuests, listGuestsWithoutSnapshot, requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Order, OrderedJob, SeenGuests } from '../core/order.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { JobRequest, Worker } from '../core/worker.ts'
@@ -116,7 +116,11 @@ export async function rememberGuests(order: Order, plan: ChangePlan, services: D
   if (plannedGuests.vmids.length === 0) return order
 
   const atSeconds = await services.clusters.withoutNames(order.cluster).nodeTime(plan.node)
-  return { ...order, seen: { ...plannedGuests, atSeconds } }
+  const seen = { ...plannedGuests, atSeconds }
+  if (seen.snapshot === undefined) return { ...order, seen }
+
+  const { proxmox } = await openCluster(order, services, services.clusters, 'nameless')
+  return { ...order, seen: { ...seen, withoutSnapshot: await listGuestsWithoutSnapshot(proxmox, seen) } }
 }
 
 /**

@@ -97,13 +97,13 @@ const guestCases: GuardCase[] = [
     given: inTurn((site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }), takeSnapshot),
     beforeConfirm: inTurn(deleteSnapshot, takeSnapshot),
   },
-  // The snapshot begins in the question's second, as when both lines have waited for one job, and ends in the next.
+  // The snapshot begins and ends in the question's second, as when both lines have waited for one job.
   {
     code: 'another-snapshot',
     line: 'vm delsnapshot node:pve3 name:clean',
     given(site) {
       site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } })
-      return site.wait(1.9 - (site.cluster.clock.now() % 1))
+      return site.wait(1.05 - (site.cluster.clock.now() % 1))
     },
     beforeConfirm: takeSnapshot,
   },

@@ -11,7 +11,7 @@ import type { Message } from '../message.ts'
 import type { SeenGuests } from '../order.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import { readResources } from './find.ts'
+import { type Guest, type Resources, readResources } from './find.ts'
 import { isSameGuestSince, readVmidEvents, type Task } from './guest-history.ts'
 
 /**
@@ -40,18 +40,23 @@ function mayBeReplaced(recentTasks: readonly Task[], { vmids, atSeconds, snapsho
 /** Returns the creation time in seconds from the `meta` entry of a VM's configuration, or 0 if there is none. */
 const readCreationTime = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
 
-/**
- * Returns whether the guest began a snapshot in that second and finished it later. Proxmox's times are whole seconds,
- * so only the task's end shows that a user can't have seen such a snapshot yet.
- */
-const wasTakingSnapshot = (recentTasks: readonly Task[], vmid: number, atSeconds: number): boolean =>
-  recentTasks
-    .filter(({ type, id }) => /^(?:qm|vz)snapshot$/.test(type) && Number(id) === vmid)
-    .some(({ starttime, endtime = Number.POSITIVE_INFINITY }) => starttime === atSeconds && endtime > atSeconds)
+const isOnOfflineNode = ({ node }: Guest, { nodes }: Resources): boolean =>
+  nodes.some((row) => row.name === node && hasLeftCluster(row))
+
+/** Returns the VMIDs of the guests that don't have the snapshot. Leaves out guests whose node can't be asked. */
+export async function listGuestsWithoutSnapshot(
+  proxmox: ProxmoxPort,
+  { vmids, snapshot }: SeenGuests,
+): Promise<number[]> {
+  const resources = await readResources(proxmox)
+  const guests = resources.guests.filter((guest) => vmids.includes(guest.vmid) && !isOnOfflineNode(guest, resources))
+  const snapshotLists = await requestEach(guests, (guest) => proxmox.snapshots(guest))
+  return guests.filter((_, i) => !snapshotLists[i]!.some(({ name }) => name === snapshot)).map(({ vmid }) => vmid)
+}
 
 /** Returns an error for each VMID whose guest or snapshot has been replaced since the user saw it. */
 async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<UserError[]> {
-  const { vmids, atSeconds, snapshot } = seen
+  const { vmids, atSeconds, snapshot, withoutSnapshot = [] } = seen
   if (vmids.length === 0) return []
 
   const recentTasks = await proxmox.clusterTasks()
@@ -62,9 +67,9 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
   const guests = resources.guests.filter(({ vmid }) => vmids.includes(vmid))
 
   const errors = await requestEach(guests, async (guest) => {
-    const { vmid, name, node } = guest
+    const { vmid, name } = guest
     const events = eventsByVmid.get(vmid)!
-    const isOffline = resources.nodes.some((row) => row.name === node && hasLeftCluster(row))
+    const isOffline = isOnOfflineNode(guest, resources)
 
     // A busy node drops old tasks, so fall back to the creation time that a VM records in its configuration.
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
@@ -74,10 +79,10 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
     }
 
     if (snapshot === undefined || isOffline) return []
-    const lastSeenSecond = wasTakingSnapshot(recentTasks, vmid, atSeconds) ? atSeconds - 1 : atSeconds
-    const isNewer = (await proxmox.snapshots(guest)).some(
-      (candidate) => candidate.name === snapshot && candidate.takenAt > lastSeenSecond,
-    )
+    const current = (await proxmox.snapshots(guest)).find((candidate) => candidate.name === snapshot)
+    if (current === undefined) return []
+
+    const isNewer = withoutSnapshot.includes(vmid) || current.takenAt > atSeconds
     return isNewer ? [new UserError('another-snapshot', { vmid, snapshot })] : []
   })
   return errors.flat()
