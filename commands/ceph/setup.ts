@@ -31,6 +31,7 @@ import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { allNodes } from '../../src/core/work/subjects.ts'
 import cephSetup from '../../workers/ceph/ceph-setup.ts'
 import { examples, phrases, text } from './setup.text.ts'
 
@@ -38,7 +39,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   alsoNeeds: ['approval-for-some-plans'],
-  subjects: { changes: ['ceph', 'storage:{name}'], uses: ['member:*'] },
+  subjects: { changes: ['ceph', 'storage:{name}'], uses: ['member:*', allNodes] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [cephSetup],
   args: z.object({

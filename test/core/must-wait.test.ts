@@ -1,6 +1,7 @@
 /** Tests the one rule that decides whether later work waits for earlier work. */
 import { expect, test } from 'vitest'
 import { mustWait } from '../../src/core/work/must-wait.ts'
+import { allNodes } from '../../src/core/work/subjects.ts'
 
 const changesGuest = { changes: ['guest:100'], uses: [] }
 const usesGuest = { changes: [], uses: ['guest:100'] }
@@ -23,6 +24,15 @@ test.for([true, false])('a wildcard on either side matches only if both are by t
 
   expect(mustWait(usesAnyStorage)({ subjects: addsStorage, isSamePerson })).toBe(isSamePerson)
   expect(mustWait(addsStorage)({ subjects: usesAnyStorage, isSamePerson })).toBe(isSamePerson)
+})
+
+test("work that needs all nodes waits for a colleague's work on any node, but doesn't hold it back", () => {
+  const changesNode = { changes: ['node:pve3'], uses: [] }
+  const needsAllNodes = { changes: [], uses: [allNodes] }
+
+  expect(mustWait(needsAllNodes)({ subjects: changesNode, isSamePerson: false })).toBe(true)
+  expect(mustWait(needsAllNodes)({ subjects: changesGuest, isSamePerson: false })).toBe(false)
+  expect(mustWait(changesNode)({ subjects: needsAllNodes, isSamePerson: true })).toBe(false)
 })
 
 test.for([

@@ -27,6 +27,11 @@ export const members = 'members'
 export const nextVmid = 'next-vmid'
 /** Used by commands whose guests may end up on a node that the user didn't specify. */
 export const anyNode = 'guests-on:*'
+/**
+ * Used by commands that are refused while any node is offline. They wait for all earlier work on a node, also for a
+ * colleague's, which the wildcard `node:*` wouldn't cover. They don't hold later work back, such as `node wake`.
+ */
+export const allNodes = 'all-nodes'
 /** The subject that marks a job with `ReservedNodes`. It appears in the job's `changes`. */
 const reservation = 'reservation'
 
@@ -225,7 +230,8 @@ export function matchAny(subjects: readonly string[]): (subject: string) => bool
 export function matchDependencies(later: Subjects): (earlier: Subjects) => boolean {
   if (later.uses.includes(everything)) return () => true
 
-  const isNeeded = matchAny([...later.changes, ...later.uses])
+  const uses = later.uses.map((subject) => (subject === allNodes ? 'node:*' : subject))
+  const isNeeded = matchAny([...later.changes, ...uses])
   const isChanged = matchAny(later.changes)
   // Ignore an earlier command's use of `guest:*`. `storage remove` waits for any guest that may be moving off the
   // storage, but should only delay the commands that mention that storage.
@@ -233,7 +239,7 @@ export function matchDependencies(later: Subjects): (earlier: Subjects) => boole
 
   // A plan that chooses a node avoids a reserved one, so it needn't wait for that job. HA doesn't avoid that
   // node, so this only applies if the command doesn't use HA.
-  const usesWhileReserved = later.uses.includes('ha') ? later.uses : later.uses.filter((subject) => subject !== anyNode)
+  const usesWhileReserved = uses.includes('ha') ? uses : uses.filter((subject) => subject !== anyNode)
   const isNeededWhileReserved = matchAny([...later.changes, ...usesWhileReserved])
 
   return (earlier) =>

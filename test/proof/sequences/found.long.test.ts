@@ -131,6 +131,22 @@ test('a line that is confirmed after a drill does not overtake it while the dril
   expect(faults).toEqual([])
 })
 
+test("`ceph setup` that is confirmed during a colleague's reboot waits for the node", async () => {
+  const faults = await Trial.run(site, 'watched', async (trial) => {
+    const setup = await trial.type('ceph setup')
+    await trial.follow([setup], () => isAsking(setup))
+    const reboot = await trial.type('node reboot pve3', 'web:luis')
+    await trial.follow([reboot], () => isAsking(reboot))
+    await trial.agree(reboot)
+    await trial.follow([reboot], () => trial.cluster.nodes[2]!.power !== 'on')
+
+    const sent = [reboot, setup]
+    await trial.finish(sent)
+    return sent.filter(({ message }) => !hasSucceeded(message!)).map(describeSent)
+  })
+  expect(faults).toEqual([])
+})
+
 test.for([
   'backup schedule web1,db1 02:30 keep:3; vm set db1 name:db9',
   'vm suspend web1; vm stop web1; vm start web1',
