@@ -10,7 +10,8 @@
  */
 import { UserError } from '../core/errors.ts'
 import type { Locale } from '../core/language.ts'
-import type { Order, PendingOrder } from '../core/order.ts'
+import type { Order } from '../core/order.ts'
+import type { PendingOrder } from '../core/work/pending-order.ts'
 import type { Click, DispatchServices, Line, Timer, TypedLine } from '../orders/events.ts'
 import { resumeAnswered } from '../orders/flow/decisions.ts'
 import { executeOrder, resumeOrder } from '../orders/flow/execute.ts'

@@ -14,10 +14,11 @@ import { UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import { asksBack, type FormField, type Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
-import type { Order, PendingOrder } from '../core/order.ts'
+import type { Order } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
 import { withTimeLimit } from '../core/time-limit.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
+import type { PendingOrder } from '../core/work/pending-order.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import {
   describeFaults,

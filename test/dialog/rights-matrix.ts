@@ -9,7 +9,7 @@ import type { Card } from '../../src/core/cards/outbox.ts'
 import { approvalClasses } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { ActionId } from '../../src/core/message.ts'
-import type { OrderedJob, PendingOrder } from '../../src/core/order.ts'
+import type { OrderedJob } from '../../src/core/order.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import {
   Access,
@@ -22,6 +22,7 @@ import {
   roleToRequest,
 } from '../../src/core/roles.ts'
 import { StoredSteps } from '../../src/core/steps.ts'
+import type { PendingOrder } from '../../src/core/work/pending-order.ts'
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { Chain } from '../../src/engine/audit/chain.ts'
 import { Trail } from '../../src/engine/audit/trail.ts'

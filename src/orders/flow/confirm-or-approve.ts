@@ -12,10 +12,11 @@ import type { ChangePlan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { Order, PendingOrder } from '../../core/order.ts'
+import type { Order } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
+import type { PendingOrder } from '../../core/work/pending-order.ts'
 import {
   announceTypedName,
   approvalsNeeded,

@@ -5,7 +5,7 @@
 import { type Card, CardStage, canEditUnasked } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { PendingOrder } from '../../core/order.ts'
+import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { closeCards } from '../approvals.ts'
 import type { DispatchServices } from '../events.ts'
 import { formatLineAsTitle } from '../order-card.ts'

@@ -7,8 +7,8 @@
  */
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { asksBack, type CardLink } from '../../core/message.ts'
-import type { PendingOrder } from '../../core/order.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
+import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { awaitsAnswer } from '../../core/work/queue-place.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { DispatchServices } from '../events.ts'

@@ -8,8 +8,9 @@
  */
 
 import type { UserError } from '../../core/errors.ts'
-import type { Order, PendingOrder } from '../../core/order.ts'
+import type { Order } from '../../core/order.ts'
 import { describeLaterWork, hasReleasedGuests } from '../../core/work/held-guests.ts'
+import type { PendingOrder } from '../../core/work/pending-order.ts'
 import {
   awaitsAnswer,
   getQueueTime,

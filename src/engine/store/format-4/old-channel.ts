@@ -9,8 +9,9 @@ import { firstCardOfBlock, isOrderCardKey, orderCardKey, originalCard } from '..
 import type { Card } from '../../../core/cards/outbox.ts'
 import type { Command } from '../../../core/command.ts'
 import type { Audience, Message, MessageEntry } from '../../../core/message.ts'
-import { jobIdOf, type Order, type PendingOrder } from '../../../core/order.ts'
+import { jobIdOf, type Order } from '../../../core/order.ts'
 import { type Identity, roleToRequest } from '../../../core/roles.ts'
+import type { PendingOrder } from '../../../core/work/pending-order.ts'
 import type { StoreContext } from '../migration.ts'
 
 /** What the migration needs to know about the configuration and the commands. */

@@ -6,7 +6,8 @@
  * none of which changes here.
  */
 import type { Turn } from '../../../core/conversation.ts'
-import type { Order, OrderedJob, PendingOrder } from '../../../core/order.ts'
+import type { Order, OrderedJob } from '../../../core/order.ts'
+import type { PendingOrder } from '../../../core/work/pending-order.ts'
 import type { JobView } from '../../../core/worker.ts'
 import type { Conversion, StoreContext } from '../migration.ts'
 import { scanKeys } from '../scan.ts'
