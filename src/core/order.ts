@@ -2,7 +2,7 @@
  * Types for the stages that a command goes through on its way from the chat to a worker.
  *
  * A command line is parsed into an `Order` (the user's request). While the order waits for a form, a confirmation, an
- * approval or other work, it is wrapped in a `PendingOrder` (see work/pending-order.ts). Once it may run, it is queued
+ * approval or other work, it is wrapped in a `PendingOrder` (see cards/pending-order.ts). Once it may run, it is queued
  * as an `OrderedJob`, which adds what the command's plan has decided.
  *
  * Orders and jobs are stored in Redis, so renaming a property requires a migration.

@@ -5,10 +5,10 @@
  * The inbox redelivers a click after a crash, so one that isn't idempotent is wrapped in `services.once`.
  */
 import { answerCardKey, originalCard, replyCardKey } from '../core/cards/card-keys.ts'
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import { UserError } from '../core/errors.ts'
 import type { Locale } from '../core/language.ts'
 import { timestampMarkup } from '../core/time.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import type { CardClick, CardClicks, Click, DispatchServices } from '../orders/events.ts'
 import { askClicks } from '../orders/flow/ask-for-role.ts'
 import { decide } from '../orders/flow/decisions.ts'

@@ -8,10 +8,11 @@
  * The inbox redelivers events after a crash. The key of each reply card is derived from the event ID, so a redelivery
  * edits the same card.
  */
+
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import { UserError } from '../core/errors.ts'
 import type { Locale } from '../core/language.ts'
 import type { Order } from '../core/order.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import type { Click, DispatchServices, Line, Timer, TypedLine } from '../orders/events.ts'
 import { resumeAnswered } from '../orders/flow/decisions.ts'
 import { executeOrder, resumeOrder } from '../orders/flow/execute.ts'

@@ -10,6 +10,7 @@
  */
 
 import type { z } from 'zod'
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import { UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import { asksBack, type FormField, type Target } from '../core/message.ts'
@@ -18,7 +19,6 @@ import type { Order } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
 import { withTimeLimit } from '../core/time-limit.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import {
   describeFaults,

@@ -6,11 +6,11 @@
  */
 
 import { CardStage } from '../core/cards/outbox.ts'
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import type { UserError } from '../core/errors.ts'
 import { defineTexts } from '../core/language.ts'
 import { formButton, type Message } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { describeFaults, fillForm, formCard, formTitle } from './form.ts'
 import { traceToFields } from './form-faults.ts'

@@ -3,13 +3,13 @@
  * merges what the user enters into the order. form-fields.ts builds the fields.
  */
 
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import { approvalClasses, type Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import { asksBack, type Message, type MessageError } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import { findArg } from '../core/values/args.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import { toMessageError } from '../syntax/error-message.ts'
 import { labelSubmit, titleAct } from '../syntax/labels/act-titles.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'

@@ -8,6 +8,7 @@
  */
 
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import { type ChangePlan, type JobPlan, listWarningTexts } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
@@ -16,7 +17,6 @@ import type { Field, Message } from '../core/message.ts'
 import type { Approved, Order, OrderedJob } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import { findAudience, putReply, type ReplyServices } from './audience.ts'
 import type { DispatchServices } from './events.ts'
 import { describeRequest } from './request.ts'

@@ -8,10 +8,10 @@
 
 import { copyCardKey } from '../core/cards/card-keys.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
+import type { PendingOrder } from '../core/cards/pending-order.ts'
 import { interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { timestampMarkup } from '../core/time.ts'
-import type { PendingOrder } from '../core/work/pending-order.ts'
 import { findAudience } from './audience.ts'
 import type { DispatchServices } from './events.ts'
 import { canMention } from './notify.ts'

@@ -7,10 +7,10 @@
  */
 import type { RemovalResult } from '../../cluster/access/removal.ts'
 import type { Member } from '../../cluster/access/team-record.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Identity, Person } from '../../core/roles.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { findPendingHandover } from '../../features/incidents/handover.ts'
 import { planHash } from '../../orders/agreed-plan.ts'
 import { askForApproval } from '../../orders/approvals.ts'

@@ -7,9 +7,9 @@
 import { defineTexts, interpolate } from '../language.ts'
 import type { Action, Message } from '../message.ts'
 import type { Order } from '../order.ts'
-import type { PendingOrders } from '../work/pending-order.ts'
 import { laterCardOfBlock } from './card-keys.ts'
 import type { BlockOffer, Card } from './outbox.ts'
+import type { PendingOrders } from './pending-order.ts'
 
 const texts = defineTexts({
   en: {

@@ -7,8 +7,9 @@
  * All orders are compared by the same two timestamps (the queue time, then `askedAt`), so they can't end up waiting for
  * each other in a cycle.
  */
+
+import type { PendingOrder } from '../cards/pending-order.ts'
 import type { Order } from '../order.ts'
-import type { PendingOrder } from './pending-order.ts'
 
 /** Pending orders, indexed by card key. */
 export type PendingByCard = ReadonlyMap<string, PendingOrder>

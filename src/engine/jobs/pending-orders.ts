@@ -9,8 +9,8 @@
  * tombstone so that the monitor doesn't report it.
  */
 import type { AuditEntry } from '../../core/audit.ts'
+import type { CardReviews, Decision, PendingOrder, PendingOrders } from '../../core/cards/pending-order.ts'
 import { jobIdOf } from '../../core/order.ts'
-import type { CardReviews, Decision, PendingOrder, PendingOrders } from '../../core/work/pending-order.ts'
 import { cardReviewsKey, openCardReviews } from '../messaging/card-reviews.ts'
 import { KeyspaceStore } from '../store/keyspace-store.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'

@@ -4,7 +4,7 @@
  *
  * The entries aren't signed, because they only say when to look at a card. They can't make anything run.
  */
-import type { CardReviews } from '../../core/work/pending-order.ts'
+import type { CardReviews } from '../../core/cards/pending-order.ts'
 import type { Redis } from '../store/redis.ts'
 
 /** How long other processes leave a card alone while one of them reviews it. */

@@ -8,6 +8,7 @@
  * 3. The click is counted. Once the order has its confirmation and all of its approvals, it goes to carry-out.ts.
  */
 import { CardStage } from '../../core/cards/outbox.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import type { ChangePlan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -16,7 +17,6 @@ import type { Order } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import {
   announceTypedName,
   approvalsNeeded,

@@ -6,12 +6,13 @@
  * must come from a second person. Two accounts on different chat platforms only count as two people if Quorum knows who
  * owns them.
  */
+
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
 import type { ActionId } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import { type Identity, isRoleAtLeast, type Role } from '../../core/roles.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { nameApprovers } from '../approvals.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { readCurrentRole, requireRole, toRoleScopeWithoutPools } from '../rights.ts'

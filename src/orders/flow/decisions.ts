@@ -6,11 +6,12 @@
  * number, and a write only succeeds for the next version. We remove the order only after its job is queued. A repeated
  * click then queues the same job ID, which doesn't create a second job.
  */
+
+import type { Decision, DeferredAnswer, PendingOrder } from '../../core/cards/pending-order.ts'
 import { refuseAll, UserError } from '../../core/errors.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import type { ActionId } from '../../core/message.ts'
 import { jobIdOf } from '../../core/order.ts'
-import type { Decision, DeferredAnswer, PendingOrder } from '../../core/work/pending-order.ts'
 import { argumentFaults } from '../../syntax/parse.ts'
 import { closeCards } from '../approvals.ts'
 import type { Click, DispatchServices } from '../events.ts'

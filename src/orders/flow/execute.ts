@@ -13,13 +13,13 @@
  */
 
 import { CardStage } from '../../core/cards/outbox.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import type { Answer, Plan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import { lineOfAction, type Message } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import { roleToRequest } from '../../core/roles.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
 import { findAnswerAudience, isPrivateResult } from '../audience.ts'
 import type { Click, DispatchServices } from '../events.ts'

@@ -3,9 +3,9 @@
  * this when the time is up, and decisions.ts if a late click comes first.
  */
 import { type Card, CardStage, canEditUnasked } from '../../core/cards/outbox.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { closeCards } from '../approvals.ts'
 import type { DispatchServices } from '../events.ts'
 import { formatLineAsTitle } from '../order-card.ts'

@@ -6,7 +6,7 @@
  * start a job for a card that says "Nothing was done".
  */
 
-import type { Decision, PendingOrder } from '../../core/work/pending-order.ts'
+import type { Decision, PendingOrder } from '../../core/cards/pending-order.ts'
 import type { DispatchServices } from '../events.ts'
 
 /**

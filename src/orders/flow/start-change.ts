@@ -6,9 +6,9 @@
  */
 
 import type { AuditEntry } from '../../core/audit.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { approvalClasses, type ChangePlan } from '../../core/command.ts'
 import type { Order } from '../../core/order.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { approvalsNeeded, askToApproveOffer, askToConfirm, type ConfirmOptions, needsTypedName } from '../approvals.ts'
 import { carryOutPlan } from '../carry-out.ts'
 import type { DispatchServices } from '../events.ts'

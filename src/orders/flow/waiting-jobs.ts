@@ -2,9 +2,10 @@
  * Presents orders that are waiting for other work (see waiting/wait.ts) as jobs, although they aren't queued yet. This
  * lets `job list`, `job show` and `job cancel` treat them like jobs that are waiting for a lock.
  */
+
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { jobIdOf } from '../../core/order.ts'
 import type { Jobs } from '../../core/services.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle } from '../order-card.ts'

@@ -11,12 +11,12 @@
  *   may be precautions such as a snapshot
  */
 
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import { describeLaterWork, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import { mayWaitForCommand, mustWait } from '../../core/work/must-wait.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { indexByCard, isAhead } from '../../core/work/queue-place.ts'
 import { resolveSubjects } from '../../core/work/resolve-subjects.ts'
 import {

@@ -4,10 +4,10 @@
  */
 
 import { CardStage } from '../../core/cards/outbox.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { presentRestOfBlock } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle, showChange, showOnCard } from '../order-card.ts'
 import { auditOrder } from '../planning.ts'

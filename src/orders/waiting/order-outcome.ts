@@ -5,10 +5,11 @@
  * Orders are identified by the key of their chat card, because one order may go through several confirmations and jobs,
  * or finish without any.
  */
+
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { asksBack, type CardLink } from '../../core/message.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { awaitsAnswer } from '../../core/work/queue-place.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { DispatchServices } from '../events.ts'

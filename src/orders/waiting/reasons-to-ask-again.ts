@@ -4,10 +4,10 @@
  * a snapshot that the user is relying on.
  */
 
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { isPrecaution } from '../../core/work/precautions.ts'
 import { getQueueTime } from '../../core/work/queue-place.ts'
 import type { ConfirmOptions } from '../approvals.ts'

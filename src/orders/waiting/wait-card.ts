@@ -4,12 +4,12 @@
  */
 
 import { CardStage, stageOf } from '../../core/cards/outbox.ts'
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import type { UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message } from '../../core/message.ts'
 import { jobIdOf, type Order } from '../../core/order.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import type { DispatchServices } from '../events.ts'

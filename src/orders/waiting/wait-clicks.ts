@@ -3,11 +3,11 @@
  * effect yet, and "Run now".
  */
 import { CardStage } from '../../core/cards/outbox.ts'
+import type { DeferredAnswer, PendingOrder } from '../../core/cards/pending-order.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
-import type { DeferredAnswer, PendingOrder } from '../../core/work/pending-order.ts'
 import { closeRequestsInOtherChannels } from '../approvals.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { shortTitle } from '../order-card.ts'

@@ -7,10 +7,10 @@
  * stores the event only once even if several bots send it, and redelivers it after a crash.
  */
 
+import type { PendingOrder } from '../../core/cards/pending-order.ts'
 import type { UserError } from '../../core/errors.ts'
 import type { Order } from '../../core/order.ts'
 import { describeLaterWork, hasReleasedGuests } from '../../core/work/held-guests.ts'
-import type { PendingOrder } from '../../core/work/pending-order.ts'
 import {
   awaitsAnswer,
   getQueueTime,

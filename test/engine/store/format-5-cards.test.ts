@@ -1,8 +1,8 @@
 /** Migrates the cards, jobs and command lines that commit 4f82937db left in format 4. */
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import type { PendingOrder } from '../../../src/core/cards/pending-order.ts'
 import type { Message } from '../../../src/core/message.ts'
 import type { OrderedJob } from '../../../src/core/order.ts'
-import type { PendingOrder } from '../../../src/core/work/pending-order.ts'
 import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
 import { CardStore } from '../../../src/engine/messaging/card-store.ts'

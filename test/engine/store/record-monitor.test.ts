@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { RedisDrafts } from '../../../src/cluster/ha/drafts.ts'
-import type { PendingOrder } from '../../../src/core/work/pending-order.ts'
+import type { PendingOrder } from '../../../src/core/cards/pending-order.ts'
 import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { monitorForMs, RecordMonitor } from '../../../src/engine/store/record-monitor.ts'

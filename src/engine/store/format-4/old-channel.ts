@@ -7,11 +7,11 @@
 import { audienceOf, needsMoreThanViewer } from '../../../core/cards/audience.ts'
 import { firstCardOfBlock, isOrderCardKey, orderCardKey, originalCard } from '../../../core/cards/card-keys.ts'
 import type { Card } from '../../../core/cards/outbox.ts'
+import type { PendingOrder } from '../../../core/cards/pending-order.ts'
 import type { Command } from '../../../core/command.ts'
 import type { Audience, Message, MessageEntry } from '../../../core/message.ts'
 import { jobIdOf, type Order } from '../../../core/order.ts'
 import { type Identity, roleToRequest } from '../../../core/roles.ts'
-import type { PendingOrder } from '../../../core/work/pending-order.ts'
 import type { StoreContext } from '../migration.ts'
 
 /** What the migration needs to know about the configuration and the commands. */

@@ -5,9 +5,10 @@
  * Confirmations and approvals stay valid. They are bound to a hash of the worker, its payload and the cluster's state,
  * none of which changes here.
  */
+
+import type { PendingOrder } from '../../../core/cards/pending-order.ts'
 import type { Turn } from '../../../core/conversation.ts'
 import type { Order, OrderedJob } from '../../../core/order.ts'
-import type { PendingOrder } from '../../../core/work/pending-order.ts'
 import type { JobView } from '../../../core/worker.ts'
 import type { Conversion, StoreContext } from '../migration.ts'
 import { scanKeys } from '../scan.ts'
