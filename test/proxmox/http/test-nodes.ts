@@ -34,17 +34,28 @@ export function client(endpoints: string[], options: Partial<ProxmoxOptions> = {
 
 /**
  * Keeps the last step of a limit of this length from firing before `condition`. On a busy machine a short time limit
- * would otherwise end a call before its request has arrived. Resolves when one has fired.
+ * would otherwise end a call before its request has arrived.
+ *
+ * Resolves when such a step has fired and none is left. A step that was held for long counts as a stall, so the
+ * deadline repeats it.
  */
 export function holdTimeout(timeoutMs: number, condition: Promise<void>): Promise<void> {
   const startTimer = globalThis.setTimeout
   const spy = vi.spyOn(globalThis, 'setTimeout')
   onTestFinished(() => spy.mockRestore())
 
+  let openSteps = 0
   return new Promise((resolve) => {
     spy.mockImplementation((callback, delayMs, ...args) => {
       if (delayMs !== (timeoutMs % stepMs || stepMs)) return startTimer(callback, delayMs, ...args)
-      return startTimer(() => void condition.then(() => resolve(callback(...args))), delayMs)
+
+      openSteps++
+      return startTimer(async () => {
+        await condition
+        callback(...args)
+        openSteps--
+        if (openSteps === 0) resolve()
+      }, delayMs)
     })
   })
 }
