@@ -13,7 +13,7 @@ export interface PendingOrder extends Approved {
   kind: 'form' | 'confirm' | 'approve' | 'wait'
   order: Order
 
-  /** When each approver clicked, in milliseconds since the epoch. Without a time, `order.askedAt` counts. */
+  /** When each approver clicked, in milliseconds since the epoch. If an entry is missing, we use `order.askedAt`. */
   approvedAtMs?: Record<Identity, number>
 
   /** The card keys of the orders that this order is waiting for. */
@@ -42,7 +42,10 @@ export interface PendingOrder extends Approved {
   /** Set once the plan is being executed. From then on, users can cancel the job but no longer the order. */
   hasBegun?: true
 
-  /** Identifies the question on the card's buttons. It is derived from the plan's hash, and undefined for a form. */
+  /**
+   * The ID of the question, which its buttons carry so that a click on an older question is rejected. It is derived
+   * from the plan's hash, and undefined for a form.
+   */
   plan?: string
   shown?: ShownPlan
   /**

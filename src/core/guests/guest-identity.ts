@@ -8,7 +8,6 @@
 import { UserError } from '../errors.ts'
 import { hasLeftCluster } from '../evidence/node-liveness.ts'
 import type { Message } from '../message.ts'
-import { bestEffort } from '../observed.ts'
 import type { SeenGuests } from '../order.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
@@ -44,21 +43,15 @@ const readCreationTime = ({ meta = '' }: Record<string, string>): number => Numb
 const isOnOfflineNode = ({ node }: Guest, { nodes }: Resources): boolean =>
   nodes.some((row) => row.name === node && hasLeftCluster(row))
 
-/**
- * Returns the VMIDs of the guests that are known not to have the snapshot. Leaves out a guest on an offline node, or
- * whose snapshots can't be read, so that one such guest doesn't fail a question about many.
- */
+/** Returns the VMIDs of the guests that don't have the snapshot. Leaves out guests whose node can't be asked. */
 export async function listGuestsWithoutSnapshot(
   proxmox: ProxmoxPort,
   { vmids, snapshot }: SeenGuests,
 ): Promise<number[]> {
   const resources = await readResources(proxmox)
   const guests = resources.guests.filter((guest) => vmids.includes(guest.vmid) && !isOnOfflineNode(guest, resources))
-  const lacksSnapshot = await requestEach(guests, async (guest) => {
-    const snapshots = await bestEffort(proxmox.snapshots(guest), "the snapshot's time is then compared instead")
-    return snapshots?.every(({ name }) => name !== snapshot)
-  })
-  return guests.filter((_, i) => lacksSnapshot[i]).map(({ vmid }) => vmid)
+  const snapshotLists = await requestEach(guests, (guest) => proxmox.snapshots(guest))
+  return guests.filter((_, i) => !snapshotLists[i]!.some(({ name }) => name === snapshot)).map(({ vmid }) => vmid)
 }
 
 /** Returns an error for each VMID whose guest or snapshot has been replaced since the user saw it. */
