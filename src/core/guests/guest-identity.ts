@@ -43,7 +43,12 @@ const readCreationTime = ({ meta = '' }: Record<string, string>): number => Numb
 const isOnOfflineNode = ({ node }: Guest, { nodes }: Resources): boolean =>
   nodes.some((row) => row.name === node && hasLeftCluster(row))
 
-/** Returns the VMIDs of the guests that don't have the snapshot. Leaves out guests whose node can't be asked. */
+/**
+ * Returns the VMIDs of the guests that don't have the snapshot. Leaves out guests on an offline node.
+ *
+ * Throws if any other guest's snapshots can't be read. Skipping that guest would let the confirmation delete a snapshot
+ * that was taken just after the question.
+ */
 export async function listGuestsWithoutSnapshot(
   proxmox: ProxmoxPort,
   { vmids, snapshot }: SeenGuests,

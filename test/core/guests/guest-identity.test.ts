@@ -4,7 +4,7 @@ import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
 
-test("a guest whose snapshots can't be read is not said to lack one, and the others are still listed", async () => {
+test("listing the guests without a snapshot fails if one guest's snapshots can't be read", async () => {
   const sim = await startSim({ port: 0, seed: 1, speed: 0 })
   const { cluster, endpoints, token, ca } = sim
   const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
@@ -13,9 +13,12 @@ test("a guest whose snapshots can't be read is not said to lack one, and the oth
   for (const vmid of vmids) await proxmox.createGuest('pve1', 'qemu', { vmid, name: `new${vmid}` })
   await cluster.clock.advance(2)
 
+  const seen = { vmids, atSeconds: 0, snapshot: 'clean' }
+  expect((await listGuestsWithoutSnapshot(proxmox, seen)).sort()).toEqual(vmids)
+
   cluster.intercept = ({ path }, carryOut) => {
     if (path.endsWith('/500/snapshot')) throw fail('unable to read the configuration')
     return carryOut()
   }
-  expect(await listGuestsWithoutSnapshot(proxmox, { vmids, atSeconds: 0, snapshot: 'clean' })).toEqual([501])
+  await expect(listGuestsWithoutSnapshot(proxmox, seen)).rejects.toThrow('unable to read the configuration')
 })
