@@ -96,8 +96,11 @@ test('a migration that is confirmed late goes to the node that its question show
   expect(await play('answered late', lines)).toEqual([])
 })
 
-test('a line that waits for a question keeps waiting when a later question is answered', async () => {
-  expect(await play('answered late', 'vm shutdown web1; vm start web1; vm stop web1')).toEqual([])
+test.for([
+  'vm shutdown web1; vm start web1; vm stop web1',
+  ...inWholeRun('vm shutdown web1; vm start web1; vm stop web1; vm migrate web1 pve2'),
+])('a line that waits for a question keeps waiting when a later question is answered: %s', async (lines) => {
+  expect(await play('answered late', lines)).toEqual([])
 })
 
 test.for(['vm snapshot tag:lab name:clean', 'vm snapshot web1 clean'])(

@@ -56,11 +56,12 @@ async function waitForStandstill(trial: Trial, sent: readonly Sent[]): Promise<s
   const listDeadEnds = (): Sent[] => sent.filter((command) => isWaiting(command) && hasOnlyCancel(command))
   let movedAtMs = Date.now()
 
-  await trial.follow(sent, () => {
+  await trial.follow(sent, async () => {
     if (sent.every(hasEnded)) return true
 
     const isIdle = sent.every((command) => hasEnded(command) || isWaiting(command) || isAsking(command))
-    const isStandstill = isIdle && sent.some(isAsking)
+    const resuming = await Promise.all(sent.filter(isWaiting).map((command) => trial.isResuming(command, sent)))
+    const isStandstill = isIdle && !resuming.includes(true) && sent.some(isAsking)
     if (!isStandstill) movedAtMs = Date.now()
     return isStandstill && (listDeadEnds().length === 0 || Date.now() - movedAtMs > catchUpMs)
   })

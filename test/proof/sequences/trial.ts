@@ -11,7 +11,6 @@
  * watcher's events into incidents as usual.
  */
 
-import { jobsQueue } from '../../../src/engine/jobs/job-service.ts'
 import '../../fixtures/local-network.ts'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -20,9 +19,11 @@ import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { startWorker } from '../../../src/app/worker/worker.ts'
 import { answerCardKey, orderCardKey } from '../../../src/core/cards/card-keys.ts'
+import type { PendingOrder } from '../../../src/core/cards/pending-order.ts'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
+import { jobsQueue } from '../../../src/engine/jobs/job-service.ts'
 import { JobStore } from '../../../src/engine/jobs/job-store.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
 import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
@@ -317,8 +318,22 @@ export class Trial {
     sent.answeredQuestion = identifyQuestion(sent)
   }
 
-  async #readDefaults({ card }: Sent): Promise<string[]> {
-    const pending = await new RedisPendingOrders(this.#redis, prefix, this.#site.installation.recordCrypto).find(card)
+  #findPending({ card }: Sent): Promise<PendingOrder | undefined> {
+    return new RedisPendingOrders(this.#redis, prefix, this.#site.installation.recordCrypto).find(card)
+  }
+
+  /**
+   * Returns whether a command whose card says that it is waiting is being resumed, or is about to be because a command
+   * that it needed has ended. The bot only notices that at its next poll, so the card lags behind.
+   */
+  async isResuming(waiting: Sent, all: readonly Sent[]): Promise<boolean> {
+    const pending = await this.#findPending(waiting)
+    if (!pending || pending.hasBegun) return true
+    return all.filter(hasEnded).some(({ card }) => pending.needs?.includes(card))
+  }
+
+  async #readDefaults(sent: Sent): Promise<string[]> {
+    const pending = await this.#findPending(sent)
     const { defaults = {}, values = {} } = pending?.order ?? {}
     const chosen = Object.entries(defaults).filter(([name, value]) => value !== undefined && !(name in values))
     return chosen.map(([name, value]) => `${name}:${value}`)
