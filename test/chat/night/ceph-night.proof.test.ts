@@ -200,7 +200,8 @@ class Phone {
   }
 
   async send(line: string, fits: RegExp): Promise<ShownCard> {
-    const answer = await this.#answerTo(() => this.#window.type(line), fits)
+    // Only look in the channel, because an update in the incident's thread can name the same guest and arrive first.
+    const answer = await this.#answerTo(() => this.#window.type(line), fits, 'channel')
     const sentLine = this.#window.page?.locator('.said', { hasText: line }).last()
     if (sentLine) expect(await isInView(sentLine), `"${line}" is in view`).toBe(true)
     return answer
@@ -213,10 +214,11 @@ class Phone {
     return cards.filter(({ id, place }) => place === 'channel' && !this.#answerIds.has(id))
   }
 
-  async #answerTo(act: () => Promise<unknown>, fits: RegExp): Promise<ShownCard> {
+  async #answerTo(act: () => Promise<unknown>, fits: RegExp, place?: ShownCard['place']): Promise<ShownCard> {
     const earlierIds = new Set((await this.#window.listCards()).map(({ id }) => id))
     await act()
-    const answer = await this.#find(fits, ({ id }) => !earlierIds.has(id))
+    const isInPlace = (card: ShownCard) => place === undefined || card.place === place
+    const answer = await this.#find(fits, (card) => !earlierIds.has(card.id) && isInPlace(card))
     this.#answerIds.add(answer.id)
 
     const { page } = this.#window
