@@ -5,9 +5,10 @@
  * The tests share one installation and run in order. A test fails with one line for each leak that it has found:
  * `person | command or route | platforms | number of names | an example`.
  */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import type { Entry } from '../../../src/syntax/catalogue.ts'
+import { isWholeRun } from '../../sample.ts'
 import { string } from '../../stand-ins/slack/fields.ts'
 import { until } from '../../until.ts'
 import { DiscordUsers, SlackUsers } from './chat-users.ts'
@@ -29,6 +30,9 @@ import { callRoute, listDocumentedRoutes, listRouteMismatches, listServedRoutes 
 import { channelOf, type Site, startSite } from './site.ts'
 import { pickOnePerLabel, Sweep, sampleOf, sweptPeople, webChannels } from './sweep.ts'
 import { WebUser } from './web-user.ts'
+
+// With all inputs, one test can take over ten minutes when it shares the processor with the rest of the proof.
+if (isWholeRun) vi.setConfig({ testTimeout: 30 * 60_000 })
 
 let site: Site
 let team: Team
