@@ -13,7 +13,10 @@ export interface PendingOrder extends Approved {
   kind: 'form' | 'confirm' | 'approve' | 'wait'
   order: Order
 
-  /** When each approver clicked, in milliseconds since the epoch. If an entry is missing, we use `order.askedAt`. */
+  /**
+   * When each approver clicked Approve, in milliseconds since the epoch. An approval no longer counts if the approver
+   * was removed from the team after that time. Without an entry, any removal since the order was typed voids it.
+   */
   approvedAtMs?: Record<Identity, number>
 
   /** The card keys of the orders that this order is waiting for. */
