@@ -37,6 +37,8 @@ export interface Clock {
   pause(seconds: number): Promise<void>
   /** Jumps ahead, running the timers on the way in order. Code that awaits a timer gets to run before the next one. */
   advance(seconds: number): Promise<void>
+  /** Runs the timers that are due, synchronously. Unlike `advance`, it gives no other code a turn between them. */
+  runDue(): void
   /** Cancels all pending timers. Any pending `sleep` never resolves. */
   clear(): void
   /** Cancels all timers and ignores any that are added later. `now` keeps advancing. */
@@ -88,11 +90,10 @@ export function createClock(options: { wall?: WallClock; speed?: number; seconds
     const next = pending[0]
     if (!next || speed === 0 || stopped) return
     const ms = Math.ceil(((next.at - now()) / speed) * 1000)
-    realTimer = wall.setTimeout(fire, Math.min(Math.max(ms, 0), LONGEST_TIMEOUT_MS))
+    realTimer = wall.setTimeout(runDue, Math.min(Math.max(ms, 0), LONGEST_TIMEOUT_MS))
   }
 
-  function fire() {
-    realTimer = undefined
+  function runDue() {
     // Leave timers that a callback adds for the next turn, so that one that reschedules itself can't block the process.
     const newest = lastOrder
     for (let next = pending[0]; next && next.at <= now() && next.order <= newest; next = pending[0]) {
@@ -182,6 +183,7 @@ export function createClock(options: { wall?: WallClock; speed?: number; seconds
     sleep,
     pause,
     advance,
+    runDue,
     clear,
     stop() {
       stopped = true

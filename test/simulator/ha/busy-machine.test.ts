@@ -30,23 +30,31 @@ test('a node is not reset if the process stalls in the middle of a round of HA',
   expect(nodes[0]).toMatchObject({ power: 'on', bootedAt })
 })
 
-test('a request right after a stall does not find the HA manager dead', async () => {
-  const lab = new Caller(await startTestSim({ port: 0, speed: 0 }))
-  onTestFinished(() => lab.close())
-  const { cluster } = lab.sim
-  await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 100, scsi0: 'Storage:8' })
-  await cluster.clock.advance(30)
-  await lab.call('POST', '/cluster/ha/resources', { sid: 'vm:100' })
-  await cluster.clock.advance(60)
+test.each(['before the request', 'while the overdue timers run'])(
+  'a request does not find the HA manager dead after a stall %s',
+  async (moment) => {
+    const lab = new Caller(await startTestSim({ port: 0, speed: 0 }))
+    onTestFinished(() => lab.close())
+    const { cluster } = lab.sim
+    await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 100, scsi0: 'Storage:8' })
+    await cluster.clock.advance(30)
+    await lab.call('POST', '/cluster/ha/resources', { sid: 'vm:100' })
+    await cluster.clock.advance(60)
 
-  cluster.intercept = (_call, carryOut) => {
-    cluster.clock.setSpeed(1000)
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 80)
-    cluster.clock.setSpeed(1)
-    return carryOut()
-  }
-  const status = JSON.stringify(await lab.call('GET', '/cluster/ha/status/current'))
+    const stall = () => {
+      cluster.clock.setSpeed(1000)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 80)
+      cluster.clock.setSpeed(1)
+    }
+    cluster.intercept = (_call, carryOut) => {
+      cluster.clock.setSpeed(1)
+      if (moment === 'before the request') stall()
+      else cluster.clock.after(0, stall)
+      return carryOut()
+    }
+    const status = JSON.stringify(await lab.call('GET', '/cluster/ha/status/current'))
 
-  expect(status).toContain('(active, ')
-  expect(status).not.toContain('old timestamp')
-})
+    expect(status).toContain('(active, ')
+    expect(status).not.toContain('old timestamp')
+  },
+)
