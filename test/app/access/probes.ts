@@ -110,7 +110,9 @@ export function listReadingProbes({ clusters }: Site, aims: Record<ClusterName, 
   function listLines(name: ClusterName, commands: readonly Entry[]): Request[] {
     const { own, failing, nodes, fileStorage } = clusters[name]
     const details = [own.ct, own.stopped, own.template, failing].map((guest) => `vm show ${guest.name}`)
-    const lists = ['ct list', 'vm snapshots', `storage contents ${fileStorage}`, `node log ${nodes[0]}`]
+    // The journal line was planted at the start. The log's default hour passes in three minutes on the fast clock.
+    const logs = [`node log ${nodes[0]}`, `node log ${nodes[0]} since:7d search:error`]
+    const lists = ['ct list', 'vm snapshots', `storage contents ${fileStorage}`, ...logs]
     return [...examples(commands, aims[name].own), ...[...details, ...lists].map(toRequest)]
   }
   const poolReads = poolCommands.filter(isRead)
