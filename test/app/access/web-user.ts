@@ -120,7 +120,12 @@ export class WebUser {
     const stream = await listenTo(url, { cookie: this.#cookie })
     return () => {
       stream.close()
-      for (const { data } of stream.heard) if (data) this.#judge(channel, JSON.parse(data), 'GET /api/stream')
+      const request = { topic: 'GET /api/stream', text: 'an event' }
+      for (const { event, data = '' } of stream.heard) {
+        if (event === 'message') this.#judge(channel, JSON.parse(data), request.topic)
+        // Other events are plain text, such as the ID of a card that was withdrawn.
+        else this.#site.ledger.noteReceived(this.#placeIn(channel), request, data)
+      }
     }
   }
 
