@@ -235,7 +235,8 @@ async function catchUp({ sim }: Api, node: SimNode): Promise<void> {
 
   const wasRunning = isRunning(node)
   await sim.clock.advance(0)
-  // `advance` lets other code run between its timers, which can stall the process again.
+  // `advance` yields to the event loop after each timer, so that simulated tasks can continue. The clock keeps running
+  // in the meantime, so also run the timers that have become due since.
   sim.clock.runDue()
   // One of the timers may have shut the node down, and then the request has come too late to be carried out.
   if (wasRunning && !isRunning(node)) throw new PveFault(595, 'Connection refused', { bare: true })

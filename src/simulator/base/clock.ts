@@ -37,7 +37,10 @@ export interface Clock {
   pause(seconds: number): Promise<void>
   /** Jumps ahead, running the timers on the way in order. Code that awaits a timer gets to run before the next one. */
   advance(seconds: number): Promise<void>
-  /** Runs the timers that are due, synchronously. Unlike `advance`, it gives no other code a turn between them. */
+  /**
+   * Runs the overdue timers now, instead of waiting for the event loop to get to them. It is synchronous, so no other
+   * work can delay the caller and make the result outdated.
+   */
   runDue(): void
   /** Cancels all pending timers. Any pending `sleep` never resolves. */
   clear(): void

@@ -110,7 +110,8 @@ export function listReadingProbes({ clusters }: Site, aims: Record<ClusterName, 
   function listLines(name: ClusterName, commands: readonly Entry[]): Request[] {
     const { own, failing, nodes, fileStorage } = clusters[name]
     const details = [own.ct, own.stopped, own.template, failing].map((guest) => `vm show ${guest.name}`)
-    // The journal line was planted at the start. The log's default hour passes in three minutes on the fast clock.
+    // Also search further back for the planted journal line. By default `node log` shows the last hour, which is only
+    // three real minutes at the simulator's speed.
     const logs = [`node log ${nodes[0]}`, `node log ${nodes[0]} since:7d search:error`]
     const lists = ['ct list', 'vm snapshots', `storage contents ${fileStorage}`, ...logs]
     return [...examples(commands, aims[name].own), ...[...details, ...lists].map(toRequest)]
